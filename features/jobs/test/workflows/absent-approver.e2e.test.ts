@@ -13,8 +13,8 @@ import { mayManageAs } from '../../src/feature/rights.ts'
 import { asleep, hasSteps } from './cases.ts'
 
 interface Team {
-  readonly desk: NodeAgent
-  /** An agent that knows only the desk. */
+  readonly keeper: NodeAgent
+  /** An agent that knows only the keeper. */
   member(name: string, options?: CreateAgentOptions): Promise<NodeAgent>
   revoke(agent: NodeAgent, name: string): Promise<unknown>
 }
@@ -42,20 +42,20 @@ async function team(t: TestContext, way: Way, url: string | undefined): Promise<
     if (running) await agent.certificates.enrol(await running.token(name))
     return agent
   }
-  const desk = await start('desk', broker ? { jobs: broker } : {})
+  const keeper = await start('keeper', broker ? { jobs: broker } : {})
   return {
-    desk,
+    keeper,
     member: async (name, options = {}) => {
-      const agent = await start(name, { listen: [], jobs: broker || { at: desk.id }, ...options })
-      if (way === 'an invitation') await agent.join(await desk.invite())
-      // In a broker, the desk does not meet the approver either.
-      else if (!broker || name !== 'laptop') await agent.connect(desk.addresses[0] as string)
+      const agent = await start(name, { listen: [], jobs: broker || { at: keeper.id }, ...options })
+      if (way === 'an invitation') await agent.join(await keeper.invite())
+      // In a broker, the keeper does not meet the approver either.
+      else if (!broker || name !== 'laptop') await agent.connect(keeper.addresses[0] as string)
       return agent
     },
     revoke: async (agent, name) => {
       const found = running?.authority.certificates(10).find((one) => one.subject.includes(name))
       if (found) await running?.authority.revoke(found.serialNumber, 'keyCompromise')
-      else await desk.trust.remove(agent.id)
+      else await keeper.trust.remove(agent.id)
     },
   }
 }
@@ -67,9 +67,9 @@ async function order({ receive, submitter }: RunningJob) {
 }
 
 /** With `isTaken`, a worker that knows the approver has gone on after the answer. */
-async function approved({ desk, member }: Team, { isTaken }: { isTaken: boolean }) {
-  let worker = desk.jobs.work('q', order)
-  const job = await desk.jobs.submit('q', 0, { attempts: 1 })
+async function approved({ keeper, member }: Team, { isTaken }: { isTaken: boolean }) {
+  let worker = keeper.jobs.work('q', order)
+  const job = await keeper.jobs.submit('q', 0, { attempts: 1 })
   await asleep(job)
   await worker.close()
   const laptop = await member('laptop')
@@ -77,7 +77,7 @@ async function approved({ desk, member }: Team, { isTaken }: { isTaken: boolean 
   await seen.answer(await eventually(async () => (await seen.waits())[0]), 'yes')
   await laptop.close()
   if (isTaken) {
-    worker = desk.jobs.work('q', order)
+    worker = keeper.jobs.work('q', order)
     await hasSteps(job, 1)
     await asleep(job)
     await worker.close()
@@ -109,7 +109,7 @@ for (const { name, skip, url } of stores) {
         const { job, laptop } = await approved(agents, { isTaken: true })
         await agents.revoke(laptop, 'laptop')
         // A submitter stores its list of agents in the broker with its next job.
-        await agents.desk.jobs.submit('other')
+        await agents.keeper.jobs.submit('other')
         const second = await agents.member('second')
         // No keeper can tell the worker there.
         if (url && way === 'a mesh pass')

@@ -68,15 +68,15 @@ class WorkerFacts:
 
 
 class Attempt:
-    def __init__(self, link: Link, told: dict[str, Any], worker: WorkerFacts) -> None:
+    def __init__(self, link: Link, received: dict[str, Any], worker: WorkerFacts) -> None:
         self._worker = worker
         self._link = link
-        self._run: int = told["run"]
-        self._stack_separator: str | None = told.get("stackSeparator")
-        self._shares_stacks: bool = told.get("sharesStacks", True)
+        self._run: int = received["run"]
+        self._stack_separator: str | None = received.get("stackSeparator")
+        self._shares_stacks: bool = received.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
-        self._facts = RunFacts(told)
-        can_be_live = told.get("canBeLive", False)
+        self._facts = RunFacts(received)
+        can_be_live = received.get("canBeLive", False)
         host = RunHost(
             link.loop,
             can_be_live,
@@ -86,9 +86,9 @@ class Attempt:
             self._is_resumable,
             worker.blocking,
         )
-        self._steps = Steps(told, self._reports, host, self._facts.signal)
+        self._steps = Steps(received, self._reports, host, self._facts.signal)
         self._scheduler = self._steps.scheduler
-        self.job = RunningJob(told, self._facts, self._reports, self._steps)
+        self.job = RunningJob(received, self._facts, self._reports, self._steps)
         self._aborted: MyelinError | None = None
         self._task: asyncio.Task[Any] | None = None
         self.is_dropped = False
@@ -168,21 +168,21 @@ class Attempt:
             self.is_stalled = True
             await self.job.signal
 
-    def hear(self, told: dict[str, Any]) -> None:
+    def hear(self, received: dict[str, Any]) -> None:
         """Takes what the agent says about this run, other than an abort."""
-        if told["kind"] == "asleep":
+        if received["kind"] == "asleep":
             self.is_asleep = True
             self._facts.end_span()
             if not self._worker.rules.has_keep_runs:
                 warn_once("JOB_RUN_KEPT")
-        elif told["kind"] == "awake":
+        elif received["kind"] == "awake":
             self.is_asleep = False
-            self._facts.renew(told)
+            self._facts.renew(received)
             self._scheduler.hear(has_woken=True)
-        elif told["kind"] == "news":
+        elif received["kind"] == "news":
             self._scheduler.hear()
-        elif told["kind"] == "changed":
-            log.warning("%r: %s", self.job, told["message"].replace("onChangedCode", "on_changed_code"))
+        elif received["kind"] == "changed":
+            log.warning("%r: %s", self.job, received["message"].replace("onChangedCode", "on_changed_code"))
 
     def _is_resumable(self) -> bool:
         return self._facts.allow_resuming and (not self.has_thread or self._worker.can_spare_thread())

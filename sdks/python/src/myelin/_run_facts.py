@@ -44,22 +44,22 @@ def span_facts(queue: str) -> dict[str, str | int]:
 
 
 class RunFacts:
-    def __init__(self, told: dict[str, Any]) -> None:
+    def __init__(self, received: dict[str, Any]) -> None:
         self.signal = RunSignal()
         self._is_read = False
-        self._queue: str = told["queue"]
-        self._id: str = told["id"]
-        self.renew(told)
+        self._queue: str = received["queue"]
+        self._id: str = received["id"]
+        self.renew(received)
 
-    def renew(self, told: dict[str, Any]) -> None:
-        self.attempt: int = told["attempt"]
-        self.fence: int = told["fence"]
+    def renew(self, received: dict[str, Any]) -> None:
+        self.attempt: int = received["attempt"]
+        self.fence: int = received["fence"]
         facts = {
             **span_facts(self._queue),
             "messaging.message.id": self._id,
             "myelin.job.attempt": self.attempt,
         }
-        self.span = _tracing.begin(f"process {self._queue}", "consumer", told.get("trace"), facts)
+        self.span = _tracing.begin(f"process {self._queue}", "consumer", received.get("trace"), facts)
         self.trace: str | None = self.span.trace
 
     def end_span(self, error: BaseException | None = None) -> None:

@@ -46,12 +46,14 @@ class _Retrying:
 
 
 class Steps:
-    def __init__(self, told: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
+    def __init__(self, received: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
         self.scheduler = StepScheduler(reports, host, self._sleep_in_task)
-        self.takes_trace: bool = told.get("takesTrace", False)
+        self.takes_trace: bool = received.get("takesTrace", False)
         """Whether the agent lets a child begin in a span of this program."""
-        self._job_id: str = told["id"]
-        self._stack_separator: str | None = told.get("stackSeparator") if told.get("sharesStacks") else None
+        self._job_id: str = received["id"]
+        self._stack_separator: str | None = (
+            received.get("stackSeparator") if received.get("sharesStacks") else None
+        )
         self._reports = reports
         self._host = host
         self._signal = signal

@@ -47,13 +47,15 @@ class HistoryEntry:
     """The person whom the sender has named with its answer."""
 
 
-def entry_from(told: dict[str, Any]) -> HistoryEntry:
+def entry_from(received: dict[str, Any]) -> HistoryEntry:
     names = ("kind", "name", "state", "error", "value", "type", "question", "digest", "child", "by")
-    fields: dict[str, Any] = {name: told.get(name) for name in names}
+    fields: dict[str, Any] = {name: received.get(name) for name in names}
     for name in ("started", "ended", "due"):
-        ms = told.get(f"{name}Ms")
+        ms = received.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
-    failures = tuple(FailedAttempt(one["atMs"] / 1000, one["error"]) for one in told.get("failures") or ())
-    choices = told.get("choices")
+    failures = tuple(
+        FailedAttempt(one["atMs"] / 1000, one["error"]) for one in received.get("failures") or ()
+    )
+    choices = received.get("choices")
     fields["choices"] = None if choices is None else tuple(choices)
-    return HistoryEntry(**fields, failures=failures, sender=told.get("from"))
+    return HistoryEntry(**fields, failures=failures, sender=received.get("from"))

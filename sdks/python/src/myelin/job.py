@@ -162,8 +162,8 @@ class Job:
                 for event in page:
                     if event.kind == "part":
                         yield event.value
-                    elif inspect.isawaitable(told := self._rewind(event.index, on_rewind)):
-                        await told
+                    elif inspect.isawaitable(rewinding := self._rewind(event.index, on_rewind)):
+                        await rewinding
 
     async def events(
         self, *, after: str | None = None, timeout: float | None = None
@@ -313,29 +313,33 @@ class Job:
         raise MyelinError("JOB_REWOUND", f"{what}; read them again, or pass on_rewind", "recoverable")
 
 
-def status_from(told: dict[str, Any]) -> JobStatus:
+def status_from(received: dict[str, Any]) -> JobStatus:
     names = ("id", "queue", "state", "submitter", "workers", "priority", "attempt", "attempts", "parts")
-    fields = {name: told[name] for name in names}
-    fields |= {name: told.get(name) for name in ("worker", "error", "stack", "trace", "parent")}
+    fields = {name: received[name] for name in names}
+    fields |= {name: received.get(name) for name in ("worker", "error", "stack", "trace", "parent")}
     fields |= {
-        "idempotency_key": told.get("idempotencyKey"),
-        "labels": told.get("labels"),
-        "version": told.get("version"),
+        "idempotency_key": received.get("idempotencyKey"),
+        "labels": received.get("labels"),
+        "version": received.get("version"),
     }
-    fields |= {name: told.get(name, 0) for name in ("failures", "losses", "handovers", "steps")}
-    if schedule := told.get("schedule"):
+    fields |= {name: received.get(name, 0) for name in ("failures", "losses", "handovers", "steps")}
+    if schedule := received.get("schedule"):
         fields |= {"cron": schedule["cron"], "time_zone": schedule["timeZone"]}
-    if sleep := told.get("sleep"):
+    if sleep := received.get("sleep"):
         fields["sleep"] = JobSleep(tuple(sleep["messages"]), sleep["children"])
     for name in ("created", "started", "due", "ended", "expires"):
-        ms = told.get(f"{name}Ms")
+        ms = received.get(f"{name}Ms")
         fields[name] = None if ms is None else ms / 1000
-    return JobStatus(**fields, is_paused=told.get("isPaused", False), is_blocked=told.get("isBlocked", False))
+    return JobStatus(
+        **fields, is_paused=received.get("isPaused", False), is_blocked=received.get("isBlocked", False)
+    )
 
 
 def _left(timeout: float | None, began: float) -> float | None:
     return None if timeout is None else max(0, began + timeout - time.monotonic())
 
 
-def _events_from(told: dict[str, Any]) -> list[JobEvent]:
-    return [JobEvent(one["kind"], one["index"], one.get("value"), one["cursor"]) for one in told["events"]]
+def _events_from(received: dict[str, Any]) -> list[JobEvent]:
+    return [
+        JobEvent(one["kind"], one["index"], one.get("value"), one["cursor"]) for one in received["events"]
+    ]

@@ -391,15 +391,19 @@ def _copy(labels: Mapping[str, str] | None) -> Any:
     return dict(labels) if isinstance(labels, Mapping) else labels
 
 
-def _queue_from(told: dict[str, Any]) -> QueueStatus:
-    counts = {state: told[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")}
-    workers = [_worker_from(one) for one in told["workers"]]
-    is_paused, limit = told.get("isPaused", False), told.get("rateLimit")
+def _queue_from(received: dict[str, Any]) -> QueueStatus:
+    counts = {
+        state: received[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")
+    }
+    workers = [_worker_from(one) for one in received["workers"]]
+    is_paused, limit = received.get("isPaused", False), received.get("rateLimit")
     rate_limit = (limit["starts"], limit["periodMs"] / 1000) if limit else None
-    return QueueStatus(told["queue"], workers=workers, is_paused=is_paused, rate_limit=rate_limit, **counts)
+    return QueueStatus(
+        received["queue"], workers=workers, is_paused=is_paused, rate_limit=rate_limit, **counts
+    )
 
 
-def _worker_from(told: dict[str, Any]) -> QueueWorker:
-    is_failing, is_draining = told.get("isFailing", False), told.get("isDraining", False)
-    slots = told["concurrency"], told["running"]
-    return QueueWorker(told["agent"], *slots, is_failing, is_draining, told.get("version") or 1)
+def _worker_from(received: dict[str, Any]) -> QueueWorker:
+    is_failing, is_draining = received.get("isFailing", False), received.get("isDraining", False)
+    slots = received["concurrency"], received["running"]
+    return QueueWorker(received["agent"], *slots, is_failing, is_draining, received.get("version") or 1)
