@@ -218,7 +218,7 @@ async function laterFormat(stage: Stage): Promise<void> {
   const before = await insides.get(key)
   const worker = await stage.start('a')
   assert.equal(await resultOf(await stage.submit('answer')), 'a')
-  await until('the warning', () => /job-damaged.*format\W+4/.test(worker.output))
+  await until('the warning', () => /job-damaged.*format\W+5/.test(worker.output))
   for (const call of ['status', 'cancel', 'delete'] as const)
     await assert.rejects(later[call](), { code: 'JOB_PROTOCOL', message: /format 5 .*upgrade/ })
   assert.equal(await stage.submitter.jobs.delete({ state: 'waiting' }), 0)

@@ -5,7 +5,6 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { JobError } from './errors.ts'
-import type { Labels } from './job-names.ts'
 import type {
   Expected,
   JournalEntry,
@@ -59,7 +58,7 @@ export interface JobOrder {
   /** 0 without affinity. */
   readonly lane: number
   readonly idempotencyKey: string | undefined
-  readonly labels?: Labels | undefined
+  readonly labels?: Readonly<Record<string, string>> | undefined
   readonly orderingKey?: string | undefined
   readonly schedule?: Schedule | undefined
   readonly trace: string | undefined
@@ -116,7 +115,7 @@ export interface JobStatus {
   readonly trace: string | undefined
   /** The options of its submit. */
   readonly idempotencyKey?: string | undefined
-  readonly labels?: Labels | undefined
+  readonly labels?: Readonly<Record<string, string>> | undefined
   /** The version of the workers that it needs, once it has stored a step or a wait. */
   readonly version?: number | undefined
 }

@@ -87,6 +87,8 @@ export class HandlerRun {
         (error: unknown): RunEnd => ({ error }),
       )
     this.#act()
+    if ('error' in end && end.error instanceof Refusal && !this.isAborted)
+      await this.#replay?.checkRefusal(end.error.message)
     // Steps beside the one that has failed are paid for, so they are stored.
     if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
     this.#hasEnded = true
@@ -234,6 +236,7 @@ export class HandlerRun {
     this.#act()
     const { lease, reports } = this.#host
     void this.#replay?.storeCaught()
+    if (this.#terms.onChangedCode === 'wait') this.#openReplay().noteCheckpoint()
     const saving = (async () => await reports.save(encodeValue('checkpoint', value)))()
     // A handler may leave the promise alone. The loss of its lease must not end the process then.
     saving.catch((error: unknown) => {

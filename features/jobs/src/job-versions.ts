@@ -3,14 +3,28 @@
 // A job goes to the highest version among the workers of its queue, until one of them has stored
 // something in its journal. From then on it needs that version.
 
-import type { JobEntry } from './keeper/job-entry.ts'
 import { firstVersion } from './limits.ts'
 
+interface Versioned {
+  readonly journal:
+    | {
+        readonly version?: number
+        readonly length: number
+        readonly steps: number
+        readonly messages: number
+        readonly children: readonly unknown[]
+      }
+    | undefined
+}
+
 /** Undefined for a job that any version may begin. */
-export function versionOf({ journal }: Pick<JobEntry, 'journal'>): number | undefined {
+export function versionOf({ journal }: Versioned): number | undefined {
   if (journal === undefined || journal.version !== undefined) return journal?.version
-  // The first version is not stored, so that earlier agents can read its jobs. A message takes up to two entries.
-  return journal.steps > 0 || journal.length > 2 * journal.messages ? firstVersion : undefined
+  // The first version is not stored, so that earlier agents can read its jobs. A message takes two entries,
+  // or one if an earlier agent has stored it.
+  const { steps, length, messages, children } = journal
+  const hasBegun = steps > 0 || length > (children.length > 0 ? messages : 2 * messages)
+  return hasBegun ? firstVersion : undefined
 }
 
 export function highestVersion(versions: Iterable<number>): number {
@@ -19,7 +33,7 @@ export function highestVersion(versions: Iterable<number>): number {
 
 /** How many of the workers of its queue can run a job. */
 export function countFitting(
-  job: Pick<JobEntry, 'journal'>,
+  job: Versioned,
   workers: readonly { readonly version: number }[],
 ): number {
   const version = versionOf(job)

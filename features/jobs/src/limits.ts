@@ -124,6 +124,8 @@ export const namedCallsMax = 5
 export const choicesMax = 16
 /** The first and the longest pause between two looks at a tree of jobs whose time is skipped, in ms. */
 export const treeLookMs = { first: 10, max: 200 } as const
+/** How long a job in each state keeps the rest of its tree from skipping time, in ms. */
+export const treeStallMs = { waiting: 2 * second, running: 10 * second } as const
 
 /** The labels of one job, and the bytes of the name and of the value of each. */
 export const labelsMax = 16

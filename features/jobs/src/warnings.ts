@@ -63,7 +63,8 @@ export function warnOfUnawaitedCall(): void {
 export function changedCodeText(queue: string, reason: string): string {
   const advice =
     'give changed workflows a new version, or set onChangedCode of the worker to "wait"'
-  return `the code of "${queue}" does not fit a job, which continues: ${reason}; ${advice}`
+  const otherwise = 'if the code is unchanged, move what it awaits outside of steps into a step'
+  return `the code of "${queue}" does not fit a job, which continues: ${reason}; ${advice}; ${otherwise}`
 }
 
 export function warnOfChangedCode(queue: string, reason: string): void {

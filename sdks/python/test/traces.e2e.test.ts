@@ -62,5 +62,15 @@ for (const mode of ['async', 'sync']) {
     await sdk.span('order', () => host.topics.publish('news', nothing))
     const published = sdk.spans().find(({ name }) => name === 'publish news')
     assert.equal(await ask('read'), `00-${published?.traceId}-${published?.id}-01`)
+
+    host.jobs.work('leaf', (job) => job.step('pay', () => {}))
+    await (await sdk.span('job', () => host.jobs.submit('flow'))).result()
+    const run = 'job > send flow > process flow'
+    await eventually(async () => {
+      const all = pathsOf([...(await ask('spans')), ...sdk.spans()])
+      return ['step read > model', 'process leaf > step pay'].every((end) =>
+        all.includes(`${run} > ${end}`),
+      )
+    })
   })
 }

@@ -142,3 +142,14 @@ class Contracts(JobCase):
         await job.send("delivered")
         self.assertIn("does not fit its contract", (await Deploys.question(self, job)).question)
         await self.fails("JOB_DEAD", (await self.jobs.submit(self.queue, 7)).result(PATIENCE))
+
+    async def test_a_child_that_has_started_keeps_an_input_that_no_longer_fits(self):
+        def parent(leaf):
+            return lambda job: (job.child("a", leaf, {"order": "many"}), job.receive("delivered"))[0]
+
+        await self.jobs.work("leaf", lambda job: 7)
+        job = await Deploys.paid(self, parent("leaf"))
+        await self.jobs.work(self.queue, parent(myelin.contract("leaf", input=Order)))
+        await job.send("delivered")
+        self.assertEqual(await job.result(PATIENCE), 7)
+        await self.fails("JOB_DEAD", (await self.jobs.submit(self.queue)).result(PATIENCE), "order: ")

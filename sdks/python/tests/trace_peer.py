@@ -40,6 +40,10 @@ def parts(message):
         yield b"second"
 
 
+def model():
+    tracer.start_span("model").end()
+
+
 def in_loop(token):
     async def main():
         async with myelin.Agent() as agent:
@@ -49,8 +53,13 @@ def in_loop(token):
                 with tracer.start_as_current_span("model"):
                     await agent.request(host, "lookup")
 
+            async def flow(job):
+                await job.step("read", model)
+                await job.child("refund", "leaf")
+
             for type, handler in {"ask": ask, "parts": parts}.items():
                 await agent.handle(type, handler)
+            await agent.jobs.work("flow", flow, at=host)
             news = await agent.subscribe("news")
             register_sdk()
             say(agent.id)
@@ -72,8 +81,13 @@ def in_threads(token):
             with tracer.start_as_current_span("model"):
                 agent.request(host, "lookup")
 
+        def flow(job):
+            job.step("read", model)
+            job.child("refund", "leaf")
+
         for type, handler in {"ask": ask, "parts": parts}.items():
             agent.handle(type, handler)
+        agent.jobs.work("flow", flow, at=host)
         news = iter(agent.subscribe("news"))
         register_sdk()
         say(agent.id)

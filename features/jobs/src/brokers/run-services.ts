@@ -1,12 +1,11 @@
 // What the steps of a running attempt ask at a broker, where no keeper answers.
 
-import { sleep } from '@myelin/base'
 import { stepTermsOf } from '../attempt-rules.ts'
 import type { StepServices } from '../journal.ts'
 import { viewOf } from '../keeper/journal-state.ts'
+import type { TreeStore } from '../keeper/tree-time.ts'
 import { treeLookMs } from '../limits.ts'
 import { isNews } from '../steps/notes.ts'
-import { isUnchanged, type TreeStore } from '../tree-time.ts'
 import type { BrokerRates } from './broker-rates.ts'
 import { type BrokerRun, passing } from './broker-run.ts'
 import type { JobNews } from './job-news.ts'
@@ -36,18 +35,12 @@ export function runServices(run: BrokerRun, parts: ServiceParts): StepServices {
 }
 
 export function treeStore(records: RecordStore): TreeStore {
-  const { clock } = records.link
   const get = (id: string) => records.get(records.nameOf(id))
-  const find = async (id: string) => (await get(id))?.record.entry
   return {
-    nowMs: () => Math.floor(clock.wallMs()),
-    find,
+    clock: records.link.clock,
+    find: async (id) => (await get(id))?.record.entry,
     // No transaction spans the jobs, so another agent may have changed only some of them so far.
-    isSettled: async (jobs) => {
-      await sleep(clock, treeLookMs.first)
-      const again = await Promise.all(jobs.map(async (job) => isUnchanged(await find(job.id), job)))
-      return again.every(Boolean)
-    },
+    settleMs: treeLookMs.first,
     skip: async (seen, skippedMs) => {
       const found = await get(seen.id)
       let hasSkipped = false

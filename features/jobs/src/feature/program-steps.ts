@@ -1,6 +1,7 @@
 // The steps and waits of a handler in another program, which calls `job-step` for each.
 
 import type { CallValues } from '@myelin/feature'
+import { jobError } from '../errors.ts'
 import { reasonOf, redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
 import { abandonmentOf, type Decision, type Replay } from '../steps/replay.ts'
@@ -32,8 +33,12 @@ const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
       packed === undefined ? options : { ...options, question: fromProgram('question', packed) },
       delivered,
     ),
-  child: (replay, { name = '', queue = '', options, trace }, packed) =>
-    replay.child(name, { ...childTermsOf(queue, fromProgram('input', packed), options), trace }),
+  child: (replay, { name = '', queue = '', options, trace, error }, packed) => {
+    // The input does not fit the program's contract. A child that has started keeps its own.
+    if (error !== undefined && !replay.knows(name)) throw jobError('JOB_INPUT', reasonOf(error))
+    const terms = childTermsOf(queue, fromProgram('input', packed), options)
+    return replay.child(name, { ...terms, trace })
+  },
   misfit: (replay, { error = '' }) => replay.refuseInput(reasonOf(error)).then(() => undefined),
   again: (replay, { name = '' }) => replay.again(name),
   postpone: (replay, { name = '' }) => void replay.postpone(name),

@@ -11,6 +11,7 @@ import {
 import { isEnd, type JobState, type Schedule } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { childJobId } from '../job-rules.ts'
+import { versionOf } from '../job-versions.ts'
 import type {
   JournalEntry,
   NewEntry,
@@ -22,7 +23,6 @@ import type {
 import { firstVersion } from '../limits.ts'
 import type { ChildEnd } from '../steps/entries.ts'
 import { noteEntry, noteOf, senderNote } from '../steps/notes.ts'
-import { isUnchanged } from '../tree-time.ts'
 import { isBlocked, type JobEntry } from './job-entry.ts'
 import {
   childEndEntry,
@@ -35,6 +35,7 @@ import {
   withEntries,
 } from './journal-state.ts'
 import { followingTimeMs, nextTimeMs } from './schedule-times.ts'
+import { isUnchanged } from './tree-time.ts'
 
 export interface JournalsParts {
   nowMs(): number
@@ -109,7 +110,8 @@ export class JobJournals {
   skip(job: JobEntry | undefined, seen: JobEntry, skippedMs: number): boolean {
     if (!isUnchanged(job, seen)) return false
     const dueMs = job.dueMs && job.dueMs - skippedMs
-    this.append(job, [noteEntry('skip', 'skip', skippedMs)])
+    // A job that has not begun has no deadlines, and any version may still begin it.
+    if (versionOf(job) !== undefined) this.append(job, [noteEntry('skip', 'skip', skippedMs)])
     if ((dueMs ?? Infinity) > this.#parts.nowMs()) this.#parts.move(job, 'delayed', dueMs)
     else this.#parts.move(job, 'waiting', undefined)
     return true
@@ -137,8 +139,7 @@ export class JobJournals {
     if (excess !== undefined)
       throw jobError('JOB_FULL', `the job ${job.id} is full: with this message, ${excess}`)
     const note = senderNote(sender)
-    if (note && excessOf(withEntries(job, [note, entry])) === undefined)
-      this.#arrive(job, entry, [note])
+    if (excessOf(withEntries(job, [note, entry])) === undefined) this.#arrive(job, entry, [note])
     else this.#arrive(job, entry)
   }
 

@@ -46,7 +46,8 @@ const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}; 
 /** The jobs that have begun move to the lanes of the first version (job-versions.ts). */
 const fromFormat3 = `${namesSchema};
   UPDATE job SET waiting_lane = waiting_lane + ${journalLane} WHERE state = 0
-    AND (journal ->> 'steps' > 0 OR journal ->> 'length' > 2 * (journal ->> 'messages'))`
+    AND (journal ->> 'steps' > 0 OR journal ->> 'length' >
+      iif(json_array_length(journal, '$.children') > 0, 1, 2) * (journal ->> 'messages'))`
 
 export const format = {
   version: 4,

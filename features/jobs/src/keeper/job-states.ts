@@ -37,13 +37,13 @@ import {
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/records.ts'
 import { noteEntry } from '../steps/notes.ts'
-import { parentOf } from '../tree-time.ts'
 import { warnOfExtraStart } from '../warnings.ts'
 import { adopt, hasScheduleOf, type JobEntry, newEntry, versionedLane } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
 import { emptyJournal, journalObjection, type ParentLink } from './journal-state.ts'
 import { reportObjection } from './report-checks.ts'
+import { parentOf } from './tree-time.ts'
 
 /** What a store needs of its file. */
 export interface StateRows

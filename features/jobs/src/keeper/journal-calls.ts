@@ -18,12 +18,12 @@ import type { Hold } from '../rpc/records.ts'
 import { outlineOf } from '../steps/entries.ts'
 import { isNews } from '../steps/notes.ts'
 import { concernsAnswer } from '../steps/signed-message.ts'
-import { skipTreeTime } from '../tree-time.ts'
 import { type Caller, findFor, heldBy, type Reporter } from './caller.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { JobStates } from './job-states.ts'
 import { emptyJournal, viewOf } from './journal-state.ts'
 import { type ReopeningStore, rowBytes } from './reopening-store.ts'
+import { skipTreeTime } from './tree-time.ts'
 
 export interface JournalCallsParts extends AttemptPolicy {
   readonly clock: Clock
@@ -131,7 +131,7 @@ export class JournalCalls {
     }
     const skip = (seen: JobEntry, skippedMs: number): boolean =>
       store.use((states) => states.journals.skip(states.find(seen.id), seen, skippedMs))
-    return skipTreeTime({ nowMs: () => this.#nowMs, find, skip }, id)
+    return skipTreeTime({ clock: this.#parts.clock, settleMs: 0, find, skip }, id)
   }
 
   changed(job: JobEntry): void {

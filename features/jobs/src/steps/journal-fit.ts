@@ -28,6 +28,8 @@ export class JournalFit {
   readonly #unreached = new Set<string>()
   #questions = 0
   #isAsking = false
+  /** The number of calls that this run had made at its last checkpoint. */
+  #notedCalls: number | undefined
 
   constructor(journal: RunJournal, waits: Pick<WaitCalls, 'receive'>) {
     this.#journal = journal
@@ -48,13 +50,36 @@ export class JournalFit {
   begin(): void {
     const { index, host, terms } = this.#journal
     // A handler may leave out what came before its checkpoint.
-    const isChecked = host.lease.checkpoint === undefined && !terms.legacySteps
+    const optional =
+      host.lease.checkpoint === undefined ? new Set<string>() : index.beforeCheckpoint
+    const isChecked = (name: string): boolean =>
+      optional?.has(name) === false && !index.unused.has(name) && !index.cleanUps.has(name)
     for (const [name, call] of index.calls)
       if (name.startsWith(questionPrefix)) {
         this.#questions = Math.max(this.#questions, Number(name.slice(questionPrefix.length)) || 0)
         this.#isAsking = call.outcome === undefined
-      } else if (isChecked && counts(call) && !index.unused.has(name) && !index.cleanUps.has(name))
-        this.#unreached.add(name)
+      } else if (!terms.legacySteps && counts(call) && isChecked(name)) this.#unreached.add(name)
+  }
+
+  /** Call it before a checkpoint is saved. Later runs then check the calls that follow it. */
+  noteCheckpoint(): void {
+    const { called, host } = this.#journal
+    if (this.#notedCalls === called.size || host.lease.journal === undefined) return
+    this.#notedCalls = called.size
+    void this.#journal.append(noteEntry('checkpoint', 'myelin: checkpoint', undefined))
+  }
+
+  /** Call it before the run sleeps or waits for a retry. True if that ends a trial. */
+  refusesSleep(): boolean {
+    const isRefused = this.#journal.host.lease.isTrial === true && !this.isComplete
+    if (isRefused) this.#refuse(this.#reason('goes to sleep'))
+    return isRefused
+  }
+
+  /** The handler has ended its job for good. With `'wait'`, it may not before it has come to all stored calls. */
+  async checkRefusal(message: string): Promise<void> {
+    if (this.waitsForFit && !this.isComplete && !this.isEnding)
+      await this.ask(`${this.#reason('has refused the job')}: ${message}`)
   }
 
   /** Returns whether the handler has now come to all stored calls. */
@@ -90,10 +115,7 @@ export class JournalFit {
   async reportUnreached(next: string | undefined): Promise<void> {
     const { terms, host } = this.#journal
     const names = [...this.#unreached]
-    const quoted = names.slice(0, namedCallsMax).map((name) => `"${name}"`)
-    if (names.length > quoted.length) quoted.push(`${names.length - quoted.length} more`)
-    const instead = next === undefined ? 'has returned' : `would begin "${next}"`
-    const reason = `the handler ${instead} without coming to what the job has stored as ${quoted.join(', ')}`
+    const reason = this.#reason(next === undefined ? 'has returned' : `would begin "${next}"`)
     if (host.lease.isTrial) return this.#refuse(reason)
     if (this.waitsForFit) return await this.ask(reason, names)
     terms.logger.log('warn', 'job-code-changed', { queue: terms.queue, job: host.lease.id, reason })
@@ -123,6 +145,13 @@ export class JournalFit {
     } else if (unreached && decodeValue('message', found.value) === 'continue')
       this.#leaveOut(unreached)
     else this.#refuse(reason)
+  }
+
+  #reason(instead: string): string {
+    const quoted = [...this.#unreached].slice(0, namedCallsMax).map((name) => `"${name}"`)
+    const others = this.#unreached.size - quoted.length
+    if (others > 0) quoted.push(`${others} more`)
+    return `the handler ${instead} without coming to what the job has stored as ${quoted.join(', ')}`
   }
 
   #leaveOut(names: readonly string[]): void {

@@ -57,6 +57,8 @@ export class JournalIndex {
   readonly cleanUps: Set<string> = new Set()
   /** The calls that the code of the handler has left out. */
   readonly unused: Set<string> = new Set()
+  /** The calls before the last checkpoint. Undefined if the worker has not noted that. */
+  beforeCheckpoint: ReadonlySet<string> | undefined
   lastOrder = 0
   bytes = 0
   skippedMs = 0
@@ -154,6 +156,7 @@ export class JournalIndex {
       call.nextChoices = undefined
     } else if (tag === 'choices') this.#call(name).nextChoices = content
     else if (tag === 'unused') for (const one of content) this.unused.add(one)
+    else if (tag === 'checkpoint') this.beforeCheckpoint = new Set(this.calls.keys())
     else if (tag === 'aside') this.#call(name).aside = new Set(this.#call(name).aside).add(content)
     else if (tag === 'attempt') this.#addAttempt(this.#call(name), content, counts)
     else if (tag === 'rewind') this.#rewind(this.#call(name).firstIndex)

@@ -67,6 +67,8 @@ interface Contents {
   choices: readonly string[]
   /** The handler no longer comes to these calls, and that has been reported. */
   unused: readonly string[]
+  /** The handler saves a checkpoint, and may leave out all calls before it from then on. */
+  checkpoint: undefined
 }
 
 export type Note = { [Tag in keyof Contents]: { tag: Tag; content: Contents[Tag] } }[keyof Contents]
@@ -101,6 +103,7 @@ const forms: { readonly [Tag in keyof Contents]: Field<Contents[Tag]> } = {
   }),
   choices: listOf(text(limits.stepNameBytesMax), limits.choicesMax),
   unused: listOf(text(limits.stepNameBytesMax), limits.journalLengthMax),
+  checkpoint: nothing as Field<undefined>,
 }
 const tags = Object.keys(forms) as readonly (keyof Contents)[]
 
@@ -125,11 +128,10 @@ export function noteEntry<Tag extends keyof Contents>(
   return { kind: 'failure', name, data: encodeField(failureField, { attempt: 0, outcome }) }
 }
 
-/** Undefined if there is nothing to keep. */
-export function senderNote({ pass, by, ...shown }: SenderFacts): NewEntry | undefined {
+/** It is stored even if it is empty, because `versionOf` counts on that. */
+export function senderNote({ pass, by, ...shown }: SenderFacts): NewEntry {
   const isSmall = (shown.certificate?.length ?? 0) <= limits.credentialBytesMax
   const certificate = isSmall ? shown.certificate : undefined
-  if ((pass ?? certificate ?? by) === undefined) return undefined
   return noteEntry('sender', 'myelin: sender', { pass, certificate, by })
 }
 

@@ -7,14 +7,8 @@ import type { JobOrder } from '../backend.ts'
 import { asMisfit, hasCode, isMisfit, jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
-import {
-  check,
-  checkOptions,
-  type ReceiveOptions,
-  type StepOptions,
-  stepName,
-  stepRules,
-} from '../options.ts'
+import { checkOptions, type ReceiveOptions, type StepOptions, stepRules } from '../options.ts'
+import { claimName, type Rival, refuseRival, requireJournal } from './call-checks.ts'
 import type { CallKind } from './entries.ts'
 import { JournalFit } from './journal-fit.ts'
 import { JournalWatch } from './journal-watch.ts'
@@ -44,8 +38,7 @@ interface Call {
   readonly look: Look
   /** Undefined while it is being looked at, and while its step runs. */
   open: OpenCall | undefined
-  /** For a wait that takes plain messages, the number of outcomes that the handler had got before it. */
-  readonly rival?: { readonly type: string; readonly delivered: number } | undefined
+  readonly rival?: Rival | undefined
 }
 
 export class Replay {
@@ -100,8 +93,20 @@ export class Replay {
 
   /** The handler has returned. If it has left out stored calls, this may end the run. */
   async checkEnd(): Promise<void> {
-    if (this.#fit.isComplete || this.#fit.isEnding) return
+    // The calls of a program that takes no news follow the legacy rules.
+    const isLegacy = this.onNews === undefined && this.#journal.called.size > 0
+    if (isLegacy || this.#fit.isComplete || this.#fit.isEnding) return
     await this.#fit.reportUnreached(undefined).catch((error) => this.#interrupt(error))
+  }
+
+  /** The handler has thrown a `Refusal`. This may end the run. */
+  async checkRefusal(message: string): Promise<void> {
+    await this.#fit.checkRefusal(message).catch((error) => this.#interrupt(error))
+  }
+
+  /** Call it before a checkpoint is saved. */
+  noteCheckpoint(): void {
+    this.#fit.noteCheckpoint()
   }
 
   /** Goes on under the lease of a wake-up. After false, it is of no more use. */
@@ -180,7 +185,7 @@ export class Replay {
     const look = this.#waits.receive(name, options ?? {})
     const isPlain = (options?.question ?? undefined) === undefined
     const rival = isPlain ? { type: options?.type ?? name, delivered } : undefined
-    if (rival && this.#journal.index.outcomeOf(name) === undefined) this.#refuseRival(rival)
+    if (rival && this.#journal.index.outcomeOf(name) === undefined) refuseRival(this.#calls, rival)
     return await this.#enter(name, look, rival)
   }
 
@@ -238,6 +243,7 @@ export class Replay {
     const next = this.#fit.isComplete ? undefined : open.find(({ isNew }) => isNew)
     if (next !== undefined)
       return void this.#fit.reportUnreached(next.name).catch((error) => this.#interrupt(error))
+    if (this.#fit.refusesSleep()) return
     if (this.#fit.isComplete) this.#fit.withdrawQuestion()
     if (open.length === 0) throw jobError('JOB_INPUT', 'the job has no open wait')
     const cleanUp = open.some(({ isHeld }) => isHeld) ? journal.unreachedCleanUp : undefined
@@ -254,7 +260,7 @@ export class Replay {
     const isDue = open.some((call) => this.#isDue(call.name, call))
     const leftMs = isDue ? 0 : Math.max(0, Math.ceil(untilMs - journal.nowMs))
     const keptMs = messages.length > 0 ? limits.skippedWaitMs : 0
-    // The backend skips the time of a tree (tree-time.ts).
+    // The backend skips the time of a tree (keeper/tree-time.ts).
     const isInTree = children > 0 || journal.host.lease.hasParent
     const skips = journal.terms.skipsTime && !isInTree && !this.steps.isLimited
     const skippedMs = skips && leftMs < Infinity ? Math.max(0, leftMs - keptMs) : 0
@@ -269,8 +275,8 @@ export class Replay {
     givenMs: number,
     terms: { readonly isOfSteps: boolean; readonly isResumable: boolean },
   ): void {
-    this.#requireJournal()
-    if (this.#fit.isEnding) return
+    requireJournal(this.#journal)
+    if (this.#fit.isEnding || this.#fit.refusesSleep()) return
     const checkedMs = delayOf('a retry', givenMs, limits.retryAfterMsMax)
     const delayMs = this.#journal.terms.skipsTime ? 0 : checkedMs
     const { isOfSteps, isResumable } = terms
@@ -367,41 +373,13 @@ export class Replay {
     return untilMs > this.#journal.knownMs ? untilMs : Infinity
   }
 
-  #requireJournal(): void {
-    if (this.#journal.host.lease.journal === undefined)
+  #claim(call: CallKind, name: string): void {
+    claimName(this.#journal, call, name)
+    if (this.#fit.waitsForFit && this.onNews === undefined)
       throw jobError(
         'JOB_INPUT',
-        'the keeper of the queue knows no steps or waits; upgrade it to 0.3.0',
+        'a worker that waits for changed code must call steps with isLive',
       )
-  }
-
-  #claim(call: CallKind, name: string): void {
-    this.#requireJournal()
-    check('the name of a step or wait', stepName, name)
-    const stored = this.#journal.index.outcomeOf(name)?.call ?? call
-    if (this.#journal.called.has(name))
-      throw jobError('JOB_INPUT', `the name "${name}" is used twice; in a loop, add a number to it`)
-    if (stored !== call)
-      throw asMisfit(
-        jobError(
-          'JOB_INPUT',
-          `the ${call} "${name}" was stored as a ${stored}; give it a new name`,
-        ),
-      )
-    if (this.#journal.called.set(name, call).size > limits.stepsMax)
-      throw jobError('JOB_INPUT', `it has more than ${limits.stepsMax} steps and waits`)
-  }
-
-  /** A wait that the handler has left behind, as in a lost race, would swallow the next message. */
-  #refuseRival({ type, delivered }: NonNullable<Call['rival']>): void {
-    for (const [name, { open, rival }] of this.#calls)
-      if (open !== undefined && rival?.type === type && rival.delivered !== delivered) {
-        const mend = 'give it a timeout in place of a race, or use another type'
-        throw jobError(
-          'JOB_INPUT',
-          `the wait "${name}" is still open, and would take the next message "${type}"; ${mend}`,
-        )
-      }
   }
 }
 

@@ -120,11 +120,12 @@ for (const { name, skip, server } of servers) {
     for (const type of ['approval', 'remark', 'a', 'b']) await job.send(type, 'first')
     await other.send('approval', 'other')
     const { at, record } = await read(job.id)
-    const [own, remark] = record.tail.entries
-    const copies = [own, own, remark, (await read(other.id)).record.tail.entries[0]]
+    // Each message follows the note about its sender.
+    const [note, own, , remark] = record.tail.entries
+    const copies = [own, own, remark, (await read(other.id)).record.tail.entries[1]]
     record.tail = {
       ...record.tail,
-      entries: copies.map((one) => ({ ...one, name: 'approval' }) as never),
+      entries: copies.flatMap((one) => [note, { ...one, name: 'approval' }] as never[]),
     }
     await insides.put(
       `job.${at}`,

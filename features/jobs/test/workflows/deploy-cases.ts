@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
+import { contract } from '@myelin/base/contracts'
 import { replayJob, type WorkOptions } from '@myelin/jobs'
 import type { Job, NodeAgent, RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
+import { z } from 'zod'
 import { asleep, type Cases, hasSteps, range } from './cases.ts'
 
 const changeOf = (job: Job) =>
@@ -178,6 +180,72 @@ export const deployCases: Cases = {
     assert.equal(paid.length, 14)
   },
 
+  'a job that has only opened a wait keeps its version when messages come': async ({
+    jobs,
+    hand,
+    manager,
+  }) => {
+    const waiting = (name: string) => (job: RunningJob) =>
+      job.receive(name, { from: [job.submitter] }).then(() => name)
+    const first = hand.jobs.work('q', waiting('v1'))
+    const job = await jobs.submit('q')
+    await asleep(job)
+    await first.close()
+    await manager.jobs.work('q', waiting('v2'), { version: 2 }).ready
+    for (const type of ['other', 'other', 'v1']) await job.send(type)
+    assert.equal((await job.status()).version, 1)
+    const says = 'jobs of "q" wait for a worker of version 1'
+    await eventually(async () =>
+      JSON.stringify(await manager.health()).includes(says.replaceAll('"', '\\"')),
+    )
+    hand.jobs.work('q', waiting('v1'))
+    assert.equal(await job.result(), 'v1')
+  },
+
+  'calls after a checkpoint are checked, and those before it may be left out': async ({
+    jobs,
+    hand,
+  }) => {
+    const paid: string[] = []
+    const saving = (name: string, skips: boolean) => async (job: RunningJob) => {
+      if (!skips || job.checkpoint === undefined) {
+        await job.step(name, () => paid.push(name))
+        await job.save(1)
+      }
+      await job.receive('delivered', { from: [job.submitter] })
+    }
+    const options = { onChangedCode: 'wait', keepRunsMs: 0 } as const
+    const old = hand.jobs.work('q', saving('pay', true), options)
+    const job = await jobs.submit('q')
+    await asleep(job)
+    await old.close()
+    const changed = hand.jobs.work('q', saving('charge', false), options)
+    await job.send('delivered')
+    await changeOf(job)
+    await changed.close()
+    hand.jobs.work('q', saving('pay', true), options)
+    await job.result()
+    assert.deepEqual(paid, ['pay'])
+  },
+
+  'a stricter contract of a child that has ended lets its parent wait': async ({ jobs, hand }) => {
+    const parent = (output: z.ZodType) => async (job: RunningJob) => {
+      await job.child('read', contract({ name: 'leaf', output }), undefined)
+      await job.receive('delivered', { from: [job.submitter] })
+    }
+    hand.jobs.work('leaf', () => 1)
+    const old = hand.jobs.work('q', parent(z.number()))
+    const job = await jobs.submit('q')
+    await eventually(async () => (await job.status()).sleep?.messages.length)
+    await old.close()
+    const strict = hand.jobs.work('q', parent(z.string()), { onChangedCode: 'wait' })
+    await job.send('delivered')
+    assert.match(`${(await changeOf(job)).question}`, /has refused the job .* contract/)
+    await strict.close()
+    hand.jobs.work('q', parent(z.number()))
+    await job.result()
+  },
+
   'an exported job replays against code that fits, and runs no step': async ({ jobs, hand }) => {
     const paid: string[] = []
     const flow = (name: string, question: string) => async (job: RunningJob<number>) => {
@@ -202,6 +270,11 @@ export const deployCases: Cases = {
       replayJob('q', flow('charge', 'Pay'), sleeping),
       refusal(/"charge".*"pay"/),
     )
+    for (const sleeper of [
+      (job: RunningJob) => job.receive('delivered', { from: [job.submitter] }),
+      (job: RunningJob) => job.retryAfter(1000),
+    ])
+      await assert.rejects(replayJob('q', sleeper, sleeping), refusal(/goes to sleep .*"pay"/))
     await assert.rejects(replayJob('q', flow('pay', 'Give'), sleeping), refusal(/another question/))
     await assert.rejects(
       replayJob('q', () => 1, sleeping),

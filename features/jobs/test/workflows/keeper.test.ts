@@ -60,13 +60,14 @@ test('an approval that was written into the store does not count', slow, async (
   const stranger = AgentKeys.generate(random)
   const signer = { random, sign: signingInTurns(stranger, systemClock) }
   const content = { type: 'approval', value: encodeValue('message', 'yes') }
-  const second = 'WHERE seq = 1 AND number = 1'
+  // Each message follows the note about its sender.
+  const second = 'WHERE seq = 1 AND number = 3'
   const copyOf = (row: string) =>
     `UPDATE journal SET name = 'approval', data = (SELECT data FROM journal WHERE ${row}) ${second}`
   const forgeries: Record<string, [steps: number, sql: string]> = {
-    'a copy': [1, copyOf('seq = 1 AND number = 0')],
-    'another type': [1, copyOf('seq = 1 AND number = 1')],
-    'another job': [1, copyOf('seq = 2')],
+    'a copy': [1, copyOf('seq = 1 AND number = 1')],
+    'another type': [1, copyOf('seq = 1 AND number = 3')],
+    'another job': [1, copyOf('seq = 2 AND number = 1')],
     'another input': [0, `UPDATE input SET value = x'02'`],
     'another submitter': [
       1,

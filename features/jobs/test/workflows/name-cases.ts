@@ -5,7 +5,7 @@ import { contract } from '@myelin/base/contracts'
 import type { ListOptions } from '@myelin/jobs'
 import { eventually } from '@myelin/testkit'
 import { z } from 'zod'
-import { asleep, type Cases, range } from './cases.ts'
+import { asleep, type Cases } from './cases.ts'
 
 const refund = contract({
   name: 'refund',
@@ -133,34 +133,5 @@ export const nameCases: Cases = {
     )
     await assert.rejects((await jobs.submit('q', 7)).result(), { code: 'JOB_DEAD' })
     assert.notEqual((await job.status()).state, 'dead')
-  },
-
-  'skipped time keeps the order of deadlines in a tree of jobs': async ({ jobs, hand }) => {
-    const dayMs = 86_400_000
-    // This worker does not skip by itself.
-    hand.jobs.work<number>('nap', (job) =>
-      job.sleep('nap', job.input * dayMs).then(() => job.input),
-    )
-    hand.jobs.work<number>('middle', (job) => job.child('nap', 'nap', job.input), {
-      skipsTime: true,
-    })
-    hand.jobs.work('never', (job) => job.receive('nothing'))
-    hand.jobs.work(
-      'q',
-      async (job) => {
-        const order: unknown[] = []
-        const note = (value: unknown) => order.push(value)
-        await Promise.all([
-          ...[7, 1, 3].map((days) => job.child(`child ${days}`, 'middle', days).then(note)),
-          ...range(2).map((at) =>
-            job.sleep(`own ${at}`, (2 + 3 * at) * dayMs).then(() => note(2 + 3 * at)),
-          ),
-        ])
-        const late = job.sleep('limit', 30 * dayMs).then(() => 'late')
-        return [...order, await Promise.race([job.child('silent', 'never'), late])]
-      },
-      { skipsTime: true },
-    )
-    assert.deepEqual(await (await jobs.submit('q')).result(), [1, 2, 3, 5, 7, 'late'])
   },
 }

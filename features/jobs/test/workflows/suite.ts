@@ -13,6 +13,7 @@ import { nameCases } from './name-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { scheduleCases } from './schedule-cases.ts'
 import { stepCases } from './step-cases.ts'
+import { treeCases } from './tree-cases.ts'
 import { waitCases } from './wait-cases.ts'
 
 export function workflowSuite(
@@ -31,6 +32,7 @@ export function workflowSuite(
     ...liveCases,
     ...deployCases,
     ...nameCases,
+    ...treeCases,
   },
 ): void {
   for (const [title, run] of Object.entries(cases))

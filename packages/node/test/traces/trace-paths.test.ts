@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryMailStore } from '@myelin/fabric'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
+import { registerSdk } from '@myelin/fixtures/traces'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import type { AgentCore } from '../../src/core.ts'
@@ -82,4 +83,28 @@ test('each mail of a batch keeps its context through restarts of both agents', a
   const arrived = arrivalsAt(await startBob())
   assert.ok(await simulation.until(() => arrived.size === 3, 60_000))
   assert.deepEqual([...arrived.values()], traces)
+})
+
+test('a peer on an onion route gets no context with a job or its status', async () => {
+  using _sdk = registerSdk()
+  const { agent, complete } = await hiddenSwarm(11)
+  const [ann, fay] = [agent('ann'), agent('fay')]
+  ann.jobs.work('parent', (job) => job.child('child', 'leaf'))
+  const job = await complete(ann.jobs.submit('parent', 0, { trace }), 'a job')
+  await complete(
+    fay.request(ann.id, 'json', 0, { path: 'circuit' }).catch(() => {}),
+    'a route',
+  )
+  const isLinked: boolean[] = []
+  fay.jobs.work(
+    'leaf',
+    (leaf) => void isLinked.push(`${leaf.trace}`.includes(trace.slice(3, 35))),
+    { at: ann.id },
+  )
+  await complete(job.result(), 'the result')
+  const far = await complete(fay.jobs.get(job.id, { at: ann.id }), 'the job')
+  assert.deepEqual(
+    [isLinked, (await complete(far.status(), 'a status')).trace],
+    [[false], undefined],
+  )
 })

@@ -20,6 +20,7 @@ from ._run_facts import RunFacts
 from ._step_execution import current_step
 from ._steps import Steps, value_of
 from ._threads import running_loop
+from .errors import MyelinError
 from .signals import Signal
 
 
@@ -191,9 +192,17 @@ class RunningJob:
             options |= given(delayMs=span(delay), backoffMs=span(backoff))
             options |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
             queue, contract = queue_parts(queue)
-            with as_input_error():
-                value = contract._dump("input", input) if contract else input
+            value, misfit = input, None
+            try:
+                with as_input_error():
+                    value = contract._dump("input", input) if contract else input
+            except MyelinError as error:
+                # A child that has started keeps its input, and only the agent knows whether it has.
+                if not self._steps.takes_trace:
+                    raise
+                value, misfit = None, f"child: {error.message}"
         params = {"queue": queue, "value": pack_or_refuse("input", value), "options": options}
+        params |= given(error=misfit)
         params |= given(trace=_tracing.active() if self._steps.takes_trace else None)
         if contract is None:
             return self._steps.wait("child", name, params)
