@@ -35,11 +35,12 @@ export function searchedJobs(
   const { rows } = states
   const hasName = nameTest(query)
   const fits = (job: JobEntry): boolean =>
-    maySee(caller, job) &&
     fitsState(query, { ...job, version: versionOf(job) }) &&
     hasName({ ...rows.names.of(job.seq), id: job.id })
-  const seqs = rows.names.candidates(query, beforeSeqOf(states, caller, query))
-  const jobs = seqs.values().map((seq) => rows.at(seq))
+  const jobs = rows.names
+    .candidates(query, beforeSeqOf(states, caller, query))
+    .filter((job) => maySee(caller, job))
+    .map(({ seq }) => rows.at(seq))
   return jobs.filter(fits).take(query.limit).toArray()
 }
 

@@ -10,15 +10,30 @@ import {
   type JobSearch,
   wordsOf,
 } from '../job-names.ts'
+import type { JobEntry } from './job-entry.ts'
 import type { Write } from './job-values.ts'
 
 export const namesSchema =
   'CREATE TABLE name (seq INTEGER PRIMARY KEY, words TEXT NOT NULL, key TEXT, labels TEXT)'
 
-const fits = 'job.seq < ?1 AND (?2 IS NULL OR queue = ?2) AND (?3 IS NULL OR state = ?3)'
-const byWord = `SELECT seq FROM name CROSS JOIN job USING (seq) WHERE instr(words, ?4) AND ${fits}`
-const byId = `SELECT seq FROM job WHERE seq IN (SELECT seq FROM job WHERE id GLOB ?4) AND ${fits}`
-const unfinished = `SELECT seq FROM job INDEXED BY job_age WHERE state < 3 AND journal IS NOT NULL AND ${fits}`
+/** The jobs that one statement returns, so that a word that all jobs have costs little. */
+const batchLength = 256
+
+const columns = 'SELECT seq, queue, submitter'
+const fits = 'seq < ?1 AND (?2 IS NULL OR queue = ?2) AND (?3 IS NULL OR state = ?3)'
+const newest = `ORDER BY seq DESC LIMIT ${batchLength}`
+const hasAll = (column: string, parts: string): string =>
+  `NOT EXISTS (SELECT 1 FROM json_each(${parts}) WHERE NOT instr(ifnull(${column}, ''), value))`
+const byNames = `${columns} FROM name CROSS JOIN job USING (seq) WHERE instr(words, ?4)
+  AND ${hasAll('words', '?5')} AND ${hasAll('labels', '?6')} AND (?7 IS NULL OR name.key = ?7)
+  AND ${fits} ${newest}`
+const byId = `${columns} FROM job WHERE seq IN (SELECT seq FROM job WHERE id GLOB ?4) AND ${fits} ${newest}`
+const unfinished = `${columns} FROM job INDEXED BY job_age
+  WHERE state < 3 AND journal IS NOT NULL AND ${fits} ORDER BY seq DESC`
+
+export type Candidate = Pick<JobEntry, 'seq' | 'queue' | 'submitter'>
+
+type Statement = readonly [sql: string, ...values: (string | null)[]]
 
 export class NameRows {
   readonly #database: Database
@@ -42,26 +57,48 @@ export class NameRows {
     return { idempotencyKey: key ?? undefined, labels: labels ? JSON.parse(labels) : undefined }
   }
 
-  /** The jobs that may fit, the newest first. */
-  candidates(query: JobSearch, beforeSeq: number): readonly number[] {
-    const { queue = null, state, search } = query
-    const filter = [beforeSeq, queue, state === undefined ? null : jobStates.indexOf(state)]
-    const select = (sql: string, ...more: string[]): readonly number[] =>
-      this.#database.rows(sql, [...filter, ...more]).map(([seq]) => seq as number)
-    const newestFirst = (seqs: readonly number[]): readonly number[] =>
-      [...new Set(seqs)].sort((a, b) => b - a)
-    if (hasNames(query)) return newestFirst(select(byWord, rarest(indexedWords(query))))
-    if (search === undefined) return newestFirst(select(unfinished))
-    const { start, end } = idPartsOf(search)
-    const globs = [start && `${start}*`, end && `*${end}`]
-    const ofIds = globs.flatMap((glob) => (glob ? select(byId, glob) : []))
-    return newestFirst(ofIds.concat(select(byWord, rarest(search))))
+  /** The jobs that may fit, the newest first. They are read as they are taken. */
+  *candidates(query: JobSearch, beforeSeq: number): Generator<Candidate, undefined> {
+    const { queue = null, state } = query
+    const filter = [queue, state === undefined ? null : jobStates.indexOf(state)]
+    const select = (before: number, [sql, ...values]: Statement): readonly Candidate[] =>
+      this.#database
+        .rows(sql, [before, ...filter, ...values])
+        .map(([seq, queue, submitter]) => ({ seq, queue, submitter }) as Candidate)
+    if (!hasNames(query) && query.search === undefined)
+      return void (yield* select(beforeSeq, [unfinished]))
+    const statements = statementsOf(query)
+    for (let before = beforeSeq; ; ) {
+      const found = statements.flatMap((statement) => select(before, statement))
+      const distinct = new Map(found.map((job) => [job.seq, job]))
+      const batch = [...distinct.values()].sort((a, b) => b.seq - a.seq).slice(0, batchLength)
+      yield* batch
+      const last = batch[batchLength - 1]
+      if (last === undefined) return
+      before = last.seq
+    }
   }
 }
 
+/** A job that fits is returned by at least one of them. */
+function statementsOf(query: JobSearch): readonly Statement[] {
+  const { idempotencyKey = null, labels = {}, search = '' } = query
+  const pairs = Object.entries(labels).map((pair) =>
+    pair.map((text) => JSON.stringify(text)).join(':'),
+  )
+  const named = (text: string): Statement => {
+    const [rarest = ' ', ...rest] = rarestFirst(text).map((word) => ` ${word} `)
+    return [byNames, rarest, JSON.stringify(rest), JSON.stringify(pairs), idempotencyKey]
+  }
+  const { start, end } = idPartsOf(search)
+  if (hasNames(query)) return [named(`${indexedWords(query)} ${start ? '' : search}`)]
+  const globs = [start && `${start}*`, end && `*${end}`]
+  const byIds = globs.flatMap((glob): Statement[] => (glob ? [[byId, glob]] : []))
+  return wordsOf(search).length === 0 ? [] : [...byIds, named(search)]
+}
+
 /** A number tells jobs apart better than a name does, and a long word better than a short one. */
-function rarest(text: string): string {
+function rarestFirst(text: string): readonly string[] {
   const rank = (word: string): number => word.length + (/\d/.test(word) ? 1000 : 0)
-  const [word] = wordsOf(text).toSorted((a, b) => rank(b) - rank(a))
-  return word === undefined ? ' ' : ` ${word} `
+  return wordsOf(text).toSorted((a, b) => rank(b) - rank(a))
 }
