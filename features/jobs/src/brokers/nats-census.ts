@@ -18,12 +18,18 @@ import { asJobError } from './engine-errors.ts'
 import { censusBatch, monitoredJobsMax, silenceMs } from './limits.ts'
 import { decodeFiling, filingHeader, type NatsStreams, type StreamInfo } from './nats-streams.ts'
 
-type Row = Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'>
+interface Row extends Pick<Filing, 'queue' | 'state' | 'seq' | 'dueMs'> {
+  readonly name: string
+}
 
 export class NatsCensus {
   readonly #streams: NatsStreams
   readonly #nowMs: () => number
   readonly #rows = new Map<string, Row>()
+  /** The same rows, the newest first. Undefined after one has been added or removed. */
+  #sorted: readonly Row[] | undefined
+  /** No row expires before this time. */
+  #expiryMs = Infinity
   readonly #queues = new RecentMap<string, string>(queuesMax)
   /** Changes when the stream is made anew, and when jobs are deleted, which leaves no message. */
   #generation = ''
@@ -39,10 +45,9 @@ export class NatsCensus {
     await this.#update()
     const fits = ({ queue, state, seq }: Row) =>
       seq < beforeSeq && queue === (filter.queue ?? queue) && state === (filter.state ?? state)
-    const found = [...this.#rows]
-      .filter(([, row]) => fits(row))
-      .sort(([, a], [, b]) => b.seq - a.seq)
-    return found.slice(0, filter.limit).map(([name]) => name)
+    this.#sorted ??= [...this.#rows.values()].sort((a, b) => b.seq - a.seq)
+    const found = this.#sorted.values().filter(fits).take(filter.limit)
+    return found.map(({ name }) => name).toArray()
   }
 
   async counts(): Promise<ReadonlyMap<string, Counts>> {
@@ -84,13 +89,26 @@ export class NatsCensus {
     const generation = `${created} ${deletion?.revision}`
     if (generation !== this.#generation || state.last_seq < this.#revision) {
       this.#rows.clear()
+      this.#sorted = undefined
       this.#revision = 0
       this.#generation = generation
     }
     if (state.last_seq > this.#revision) await this.#read(stream)
+    this.#dropExpired()
+  }
+
+  #dropExpired(): void {
     const nowMs = this.#nowMs()
-    for (const [name, { state, dueMs = 0 }] of this.#rows)
-      if (isEnd(state) && dueMs <= nowMs) this.#rows.delete(name)
+    if (nowMs < this.#expiryMs) return
+    this.#expiryMs = Infinity
+    for (const { name, state, dueMs = 0 } of this.#rows.values()) {
+      if (!isEnd(state)) continue
+      if (dueMs > nowMs) this.#expiryMs = Math.min(this.#expiryMs, dueMs)
+      else {
+        this.#rows.delete(name)
+        this.#sorted = undefined
+      }
+    }
   }
 
   async #read(stream: string): Promise<void> {
@@ -128,7 +146,8 @@ export class NatsCensus {
     const name = Buffer.from(subject.slice(subject.lastIndexOf('.') + 1)).toString()
     const known = jobStates.find((one) => one === state)
     if (known !== undefined)
-      this.#rows.set(name, {
+      this.#put({
+        name,
         queue: this.#queues.take(queue, () => queue),
         state: known,
         seq,
@@ -137,5 +156,16 @@ export class NatsCensus {
     const { sequence, pending } = deliveryOf(reply)
     this.#revision = sequence
     return pending
+  }
+
+  /** A job that only changes its state keeps its row, and so its position among the sorted ones. */
+  #put(row: Row): void {
+    if (isEnd(row.state)) this.#expiryMs = Math.min(this.#expiryMs, row.dueMs ?? 0)
+    const known = this.#rows.get(row.name)
+    if (known?.seq === row.seq) Object.assign(known, row)
+    else {
+      this.#rows.set(row.name, row)
+      this.#sorted = undefined
+    }
   }
 }
