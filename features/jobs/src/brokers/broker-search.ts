@@ -20,7 +20,12 @@ import { namedInputKey, namesKey } from './job-record.ts'
 import { cachedNamesMax, lateSubmitMs, searchedBatch, searchIndexMs } from './limits.ts'
 import type { Found, RecordStore } from './record-store.ts'
 
+/** A later search first reads so many of the newest jobs, to see whether any are new. */
+const newestLength = 8
+
 interface Row extends JobNames, Pick<JobStatus, 'id' | 'queue'> {
+  /** That of its record. */
+  readonly name: string
   readonly seq: number
   readonly words: string
 }
@@ -31,12 +36,18 @@ export class BrokerSearch {
   readonly #updateMutex = new Mutex()
   /** By the names of the records. It may have jobs that are gone. */
   readonly #rows = new Map<string, Row>()
-  /** The rows are complete up to this place in the order of submission. */
-  #seq = 0
+  /** The rows have all jobs that were submitted before this time of the broker. */
+  #completeMs = 0
   #builtMs = Number.NEGATIVE_INFINITY
+  #readBytes = 0
 
   constructor(records: RecordStore) {
     this.#records = records
+  }
+
+  /** Grows while jobs are read, so that a long search counts as progress. */
+  get readBytes(): number {
+    return this.#readBytes
   }
 
   async namesOf(found: Found): Promise<JobNames> {
@@ -83,26 +94,38 @@ export class BrokerSearch {
     for (let seq = beforeSeq; length() > 0; ) {
       const limit = length()
       const page = await records.link.use((broker) => broker.list({ ...filter, limit }, seq))
+      for (const { sealed } of page) this.#readBytes += sealed.length
       const found = page.flatMap((stored) => records.open(stored) ?? [])
       const { state } = filter
       yield found.filter(
         (one) => !records.isExpired(one) && (!state || one.record.entry.state === state),
       )
       const last = found.at(-1)?.record.entry.seq
-      if (page.length < limit || last === undefined || last >= (seq ?? Infinity)) return
+      if (last === undefined || last >= (seq ?? Infinity)) return
+      // NATS leaves out a job that has gone while the page was read, so only a page that is far too short is the last.
+      if (page.length < limit / 2) return
       seq = last
     }
   }
 
-  async *#named(query: JobSearch, beforeSeq = Infinity): AsyncGenerator<readonly Found[]> {
+  async *#named(query: JobSearch, beforeSeq: number | undefined): AsyncGenerator<readonly Found[]> {
     const records = this.#records
     await this.#updateMutex.run(() => this.#catchUp())
     const hasName = nameTest(query)
     const fits = (row: Row): boolean =>
-      row.seq < beforeSeq && row.queue === (query.queue ?? row.queue) && hasName(row, row.words)
-    const rows = [...this.#rows.entries().filter(([, row]) => fits(row))]
-    rows.sort(([, a], [, b]) => b.seq - a.seq)
-    const read = async ([name, { seq }]: readonly [string, Row]): Promise<Found | []> => {
+      row.seq < (beforeSeq ?? Infinity) &&
+      row.queue === (query.queue ?? row.queue) &&
+      hasName(row, row.words)
+    const rows = [...this.#rows.values().filter(fits)].sort((a, b) => b.seq - a.seq)
+    const { queue, state } = query
+    // The broker lists the jobs of one state, which is cheaper than reading each of many that fit.
+    if (state !== undefined && rows.length > listedMax) {
+      const seqs = new Map(rows.map(({ name, seq }) => [name, seq]))
+      for await (const page of this.pages({ queue, state }, beforeSeq))
+        yield page.filter(({ name, record }) => seqs.get(name) === record.entry.seq)
+      return
+    }
+    const read = async ({ name, seq }: Row): Promise<Found | []> => {
       const found = await records.get(name).catch(ignoreDamage)
       if (found?.record.entry.seq === seq && !records.isExpired(found)) return found
       this.#rows.delete(name)
@@ -112,29 +135,32 @@ export class BrokerSearch {
       yield (await Promise.all(rows.slice(at, at + searchedBatch).map(read))).flat()
   }
 
+  /** A row of a job that is gone stays until a search meets it, or all jobs are read again. */
   async #catchUp(): Promise<void> {
-    const nowMs = this.#records.link.clock.monotonicMs()
-    if (nowMs - this.#builtMs > searchIndexMs) {
-      this.#rows.clear()
-      this.#seq = 0
-      this.#builtMs = nowMs
-    }
-    const knownSeq = this.#seq - 1000 * lateSubmitMs
-    let [newest, length] = [this.#seq, searchedBatch]
+    const { clock } = this.#records.link
+    const startMs = clock.monotonicMs()
+    const isWhole = startMs - this.#builtMs > searchIndexMs
+    const unmet = new Set(isWhole ? this.#rows.keys() : [])
     const add = async (found: Found): Promise<void> => {
+      const { name } = found
       const { id, queue, seq } = found.record.entry
-      newest = Math.max(newest, seq)
-      if (this.#rows.get(found.name)?.seq === seq) return
+      unmet.delete(name)
+      if (this.#rows.get(name)?.seq === seq) return
       const names = await this.namesOf(found)
-      this.#rows.set(found.name, { ...names, id, queue, seq, words: indexedWords(names) })
+      this.#rows.set(name, { ...names, name, id, queue, seq, words: indexedWords(names) })
     }
+    const knownSeq = isWhole ? 0 : 1000 * this.#completeMs
     const all = { queue: undefined, state: undefined }
+    let length = isWhole ? listedMax : newestLength
     for await (const page of this.pages(all, undefined, () => length)) {
       await Promise.all(page.map(add))
       if ((page.at(-1)?.record.entry.seq ?? Infinity) < knownSeq) break
-      length = listedMax
+      length = Math.min(listedMax, 4 * length)
     }
-    this.#seq = newest
+    for (const name of unmet) this.#rows.delete(name)
+    if (isWhole) this.#builtMs = startMs
+    // The broker's time of day is known only after the first call.
+    this.#completeMs = clock.wallMs() - (clock.monotonicMs() - startMs) - lateSubmitMs
   }
 }
 
