@@ -8,6 +8,7 @@ import type { Job } from '../job.ts'
 import type { WaitReference } from '../journal-reader.ts'
 import type { HistoryEntry } from '../steps/history.ts'
 import type { Jobs } from './agent-jobs.ts'
+import { answerTyped } from './typed-answer.ts'
 
 export interface Asking {
   readonly value: string
@@ -67,7 +68,7 @@ export async function answerWait(
   const value = typedValue(utf8Encode(text), undefined)
   await (wait.digest === undefined
     ? job.send(wait.name, value)
-    : job.answer(wait, value, { by: wait.by }))
+    : answerTyped({ value, word: text }, (one) => job.answer(wait, one, { by: wait.by })))
 }
 
 /** Undefined if the job has woken meanwhile. */

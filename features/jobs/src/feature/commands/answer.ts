@@ -1,6 +1,7 @@
 // myelin job answer: a signed answer to one wait of a job.
 
 import { defineCommand, tellingStop } from '@myelin/command'
+import { answerTyped } from '../typed-answer.ts'
 import { asOption, inputOf, inputOperand } from './given-value.ts'
 import { jobOperand, placeOptions, withJobs } from './job-agent.ts'
 
@@ -10,7 +11,7 @@ export const jobAnswer = defineCommand({
   details: [
     '"myelin job show" lists the open waits with their questions and digests.',
     'It fails if the wait has ended or has an answer already. The worker decides later whether your agent may answer.',
-    'An INPUT that is JSON is passed as such, and any other as text.',
+    'An INPUT that is JSON is passed as such, and any other as text. A choice is always text.',
   ],
   options: {
     digest: {
@@ -34,9 +35,15 @@ export const jobAnswer = defineCommand({
     // Until `signal` is read, Ctrl-C ends the wait for the input.
     const value = await inputOf(operands.input, options.as)
     const { signal } = context
-    const asked = { id, at: options.at, wait, digest: options.digest, by: options.by, value }
+    const asked = { id, at: options.at, wait, digest: options.digest, by: options.by }
+    const word = options.as === undefined && operands.input !== '-' ? operands.input : undefined
     await withJobs({ host, options, signal }, (calls) =>
-      tellingStop(calls.call('job-answer', asked, signal), 'the answer may have been stored'),
+      answerTyped({ value, word }, (value) =>
+        tellingStop(
+          calls.call('job-answer', { ...asked, value }, signal),
+          'the answer may have been stored',
+        ),
+      ),
     )
     output.result({ id, wait }, () => [`stored the answer for ${id}`])
     return 0
