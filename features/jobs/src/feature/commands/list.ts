@@ -1,8 +1,8 @@
 // myelin job list: the newest jobs.
 
-import { defineCommand, numberOption, storedLine, usageError } from '@myelin/command'
-import { jobStates } from '../../backend.ts'
-import { hasNames, namesText } from '../../job-names.ts'
+import { defineCommand, numberOption, type Output, storedLine, usageError } from '@myelin/command'
+import { type JobStatus, jobStates } from '../../backend.ts'
+import { namesText } from '../../job-names.ts'
 import { listedDefault, listedMax, versionMax } from '../../limits.ts'
 import { labelsOf } from './given-value.ts'
 import { placeOptions, withJobs } from './job-agent.ts'
@@ -55,30 +55,41 @@ export const jobList = defineCommand({
     const found = await withJobs({ host, options, signal }, (calls) =>
       calls.call('job-list', { queue, state, before, limit, at, ...query }, signal),
     )
-    const hasKeys = found.jobs.some(hasNames)
-    const rows = found.jobs.map((job) => [
-      job.id,
-      storedLine(output, job.queue),
-      job.state + (job.schedule ? ' (schedule)' : job.sleep ? ' (asleep)' : ''),
-      attemptText(job, '/'),
-      new Date(job.createdMs).toISOString(),
-      ...(hasKeys ? [storedLine(output, namesText(job))] : []),
-      job.state === 'done' ? '' : storedLine(output, job.error ?? ''),
-    ])
-    const titles = [
-      'JOB',
-      'QUEUE',
-      'STATE',
-      'ATTEMPT',
-      'SUBMITTED',
-      ...(hasKeys ? ['KEY'] : []),
-      'ERROR',
-    ]
-    const fit = { whole: 'JOB', spare: ['SUBMITTED', 'ATTEMPT'] }
-    if (rows.length === 0 && !output.isJson) output.note('there are no such jobs')
-    else output.result(found, () => output.table([titles, ...rows], fit))
-    if (rows.length === limit && !output.isJson)
+    const { length } = found.jobs
+    if (length === 0 && !output.isJson) output.note('there are no such jobs')
+    else output.result(found, () => listLines(found.jobs, output))
+    if (length === limit && !output.isJson)
       output.note(`there may be older ones; add --before ${found.jobs.at(-1)?.id}`)
     return 0
   },
 })
+
+/** Keys and labels have a column only if a job has them. A narrow terminal loses the labels before a key is cut. */
+export function listLines(jobs: readonly JobStatus[], output: Output): readonly string[] {
+  const hasKeys = jobs.some(({ idempotencyKey }) => idempotencyKey !== undefined)
+  const hasLabels = jobs.some(({ labels }) => labels !== undefined)
+  const names = (key: string, labels: string): readonly string[] => [
+    ...(hasKeys ? [storedLine(output, key)] : []),
+    ...(hasLabels ? [storedLine(output, labels)] : []),
+  ]
+  const rows = jobs.map((job) => [
+    job.id,
+    storedLine(output, job.queue),
+    job.state + (job.schedule ? ' (schedule)' : job.sleep ? ' (asleep)' : ''),
+    attemptText(job, '/'),
+    new Date(job.createdMs).toISOString(),
+    ...names(job.idempotencyKey ?? '', namesText({ labels: job.labels })),
+    job.state === 'done' ? '' : storedLine(output, job.error ?? ''),
+  ])
+  const titles = [
+    'JOB',
+    'QUEUE',
+    'STATE',
+    'ATTEMPT',
+    'SUBMITTED',
+    ...names('KEY', 'LABELS'),
+    'ERROR',
+  ]
+  const spare = ['SUBMITTED', 'ATTEMPT', ...(hasKeys ? ['LABELS'] : [])]
+  return output.table([titles, ...rows], { whole: 'JOB', spare })
+}
