@@ -7,27 +7,13 @@ import { silentLogger } from '@myelin/base'
 import { aborted, reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { openShop } from '@myelin/fixtures/jobs/shop-scene'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
-import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { runnerOf } from '../../../packages/node/src/features/agent-features.ts'
 import { PeerBackend } from '../src/feature/peer-backend.ts'
 import { LocalBackend } from '../src/keeper/local-backend.ts'
+import { viewOf } from './supplied-view.ts'
 
 const slow = { tags: ['slow'] }
 const quiet = { logger: silentLogger }
-
-async function viewOf(agent: NodeAgent) {
-  const supplied: Loose = (await runnerOf(agent).supplied()).find(({ name }) => name === 'jobs')
-  const view = await supplied.view()
-  const page = (path: string[] = [], query = {}) => view.page({ path, query, nameOf: () => 'ann' })
-  return {
-    view,
-    page,
-    needs: () => view.needs({}),
-    block: async (id: string, path: string[] = [], query = {}) =>
-      (await page(path, query)).blocks.find((one: Loose) => one.id === id),
-  }
-}
 
 test('an action that comes too late says so, and changes nothing', slow, async (t) => {
   const agent = await scene(t).boot('shop', quiet)

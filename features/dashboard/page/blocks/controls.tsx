@@ -118,7 +118,11 @@ export function Actions({
   const deedOf = (action: ViewAction, typed: object = {}): Deed<string> => ({
     about: keyOf(action),
     call: 'act',
-    given: { view, name: action.name, given: { ...action.given, ...typed, ...(action.namesPerson && { by: person }) } },
+    given: {
+      view,
+      name: action.name,
+      given: { ...action.given, ...typed, ...(action.namesPerson && { by: person }) },
+    },
     notice: String,
   })
   return (

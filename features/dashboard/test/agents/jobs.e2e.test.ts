@@ -39,7 +39,7 @@ for (const { name, skip } of [{ name: 'SQLite', skip: false } as const, redis, n
       const { page, link, agent, smallRefund, largeRefund, report } = await open(t)
       await page.getByRole('heading', { name: 'Needs you (4)' }).waitFor()
       const card = page.getByRole('article').filter({ hasText: 'Refund 5 euros' })
-      await tabTo(page, card.getByRole('textbox'))
+      await tabTo(page, card.getByRole('textbox', { name: 'Answer to' }))
       await page.keyboard.type('yes\n')
       assert.equal(await smallRefund.result(), 'refunded 5')
       await card.waitFor({ state: 'detached' })

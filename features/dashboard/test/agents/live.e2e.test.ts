@@ -26,7 +26,10 @@ test(
     const machine = await openMachine(t)
     const { smallRefund, largeRefund } = await openShop(machine.agent)
     const page = await openDashboard(await openBrowser(t), machine)
-    const field = page.getByRole('article').filter({ hasText: '50000 euros' }).getByRole('textbox')
+    const field = page
+      .getByRole('article')
+      .filter({ hasText: '50000 euros' })
+      .getByRole('textbox', { name: 'Answer to' })
     await field.click()
     await page.keyboard.type('ys')
     await page.keyboard.press('ArrowLeft')
@@ -56,7 +59,7 @@ test('actions are in the audit log, without what the person has written', inChro
     const field = page
       .getByRole('article')
       .filter({ hasText: `Refund ${amount} euros` })
-      .getByRole('textbox')
+      .getByRole('textbox', { name: 'Answer to' })
     await field.fill(text)
     await field.press('Enter')
   }

@@ -7,6 +7,7 @@ import type { Journal } from './job-watch.ts'
 import {
   clipped,
   deleting,
+  isCodeQuestion,
   jobAction,
   jobAddress,
   jobLink,
@@ -25,6 +26,11 @@ const errorLengthMax = 600
 /** An answer signs the whole question, so a longer one is answered only on the page of its job. */
 const questionBytesMax = 4000
 const waitsOfJobMax = 3
+/** What each choice does for a job whose code has changed. */
+const codeEffects: Readonly<Record<string, string>> = {
+  continue: 'runs the new code, which repeats the work of a step that was renamed',
+  fail: 'ends the job as dead',
+}
 
 export async function needsAt(store: StoreWatch): Promise<ViewNeeds> {
   const { place } = store
@@ -169,13 +175,18 @@ function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewF
   const answer = { name: 'answer', about, given, namesPerson: digest !== undefined }
   const context = [...more]
   if (dueMs !== undefined) context.push(['The wait ends', { atMs: dueMs }])
-  if (error !== undefined)
+  if (isCodeQuestion(name))
+    context.unshift(
+      ...(choices ?? []).map((choice): ViewFact => [choice, codeEffects[choice] ?? '']),
+      ['No answer', 'the job goes on when a worker with fitting code takes it'],
+    )
+  else if (error !== undefined)
     context.push([
       'Remark of the worker',
       { text: clipped(error, reasonLengthMax), tone: 'warning' },
     ])
   return {
-    ...headOf(place, job, name),
+    ...headOf(place, job, isCodeQuestion(name) ? 'its code has changed' : name),
     ...(question !== undefined && wholeValue(question)),
     key: `${id} ${name} ${digest}`,
     kind: question === undefined ? 'Wait' : 'Question',

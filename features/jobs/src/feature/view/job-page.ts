@@ -10,7 +10,6 @@ import type {
   ViewRequest,
 } from '@myelin/feature'
 import { isEnd, type JobStatus } from '../../backend.ts'
-import { describeWait } from '../../describe-wait.ts'
 import { namesText } from '../../job-names.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import { attemptText } from '../commands/job-output.ts'
@@ -30,6 +29,8 @@ import {
   retrying,
   shortId,
   stateBadge,
+  waitsForCode,
+  waitText,
 } from './phrases.ts'
 import type { Place } from './places.ts'
 import type { Reading } from './readings.ts'
@@ -66,7 +67,7 @@ export async function jobPage(
     resultsOf(watch, journal.value, request),
   ])
   const cards = waitCards(place, job, journal, { waitsMax, bytesMax: questionsBytesMax })
-  const failure = job.stack ?? job.error
+  const failure = waitsForCode(job) ? undefined : (job.stack ?? job.error)
   const asking =
     cards.length > 0 &&
     ({ kind: 'cards', id: 'waits', title: 'It waits for an answer', cards } as const)
@@ -152,21 +153,21 @@ function textBlock(
 async function resultsOf(
   watch: JobWatch,
   journal: Journal | undefined,
-  { query }: ViewRequest,
+  { query, path: [, , part, step = ''] }: ViewRequest,
 ): Promise<Pick<TimelineTerms, 'results'> & { readonly whole: ViewBlock | undefined }> {
   const { history = [], resultAt = new Map<string, number>() } = journal ?? {}
   const shown = shownEntries(history, query).shown.flatMap(({ name }) => {
     const at = resultAt.get(name)
     return at === undefined ? [] : { name, at }
   })
-  const chosen = resultAt.get(query.step ?? '')
+  const chosen = part === 'result' ? resultAt.get(step) : undefined
   const [{ value: starts }, text] = await Promise.all([
     watch.stepResults(shown.map(({ at }) => at)),
     chosen === undefined ? undefined : watch.stepResult(chosen),
   ])
   return {
     results: new Map(shown.map(({ name, at }) => [name, starts?.has(at) ? starts.get(at) : null])),
-    whole: text && { ...textBlock(`Result of ${query.step}`, text), isHalf: false },
+    whole: text && { ...textBlock(`Result of "${step}"`, text), id: 'step-result', isHalf: false },
   }
 }
 
@@ -206,7 +207,7 @@ async function summaryOf(place: Place, job: JobStatus, children: readonly Child[
 }
 
 async function whyOf(place: Place, job: JobStatus): Promise<string> {
-  const why = clipped(describeWait(job), 2 * reasonLengthMax)
+  const why = clipped(waitText(job), 2 * reasonLengthMax)
   if (job.state !== 'waiting' || job.isPaused || job.workers === 0) return why
   const {
     workers = [],

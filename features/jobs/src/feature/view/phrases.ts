@@ -2,7 +2,7 @@
 
 import { inspect } from 'node:util'
 import { printable } from '@myelin/command'
-import type { Phrase, Tone, ViewAction, ViewAddress, ViewFact } from '@myelin/feature'
+import type { Cell, Phrase, Tone, ViewAction, ViewAddress, ViewFact } from '@myelin/feature'
 import { isEnd, type JobState, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
 import { namesText } from '../../job-names.ts'
@@ -19,6 +19,7 @@ const tones: Readonly<Record<JobState, Tone>> = {
 }
 const shortIdLength = 8
 const titleLengthMax = 80
+const namesLengthMax = 120
 const factsMax = 16
 export const reasonLengthMax = 240
 
@@ -72,14 +73,38 @@ export function jobLink(place: Place, id: string): Phrase {
   return { text: shortId(id), isCode: true, to: jobAddress(place, id) }
 }
 
+/** The key, or else the labels, lead to the job. */
+export function namesCell({ idempotencyKey, labels }: JobStatus, to: ViewAddress): Cell {
+  const [first, second] = [idempotencyKey, namesText({ labels })].flatMap((text) =>
+    text ? clipped(text, namesLengthMax) : [],
+  )
+  if (first === undefined) return ''
+  const link = { text: first, to }
+  return second === undefined ? link : [link, ' ', { text: second, tone: 'quiet' }]
+}
+
 export function stateBadge({ state }: Pick<JobStatus, 'state'>): Phrase {
   return { badge: state, tone: tones[state] }
 }
 
+/** Whether this wait is the question with which a job reports that its code has changed. */
+export function isCodeQuestion(name: string): boolean {
+  return /^myelin: changed code \d+$/.test(name)
+}
+
+export function waitsForCode({ sleep }: JobStatus): boolean {
+  return sleep?.messages.some(isCodeQuestion) === true
+}
+
+export function waitText(job: JobStatus): string {
+  return waitsForCode(job)
+    ? 'its code has changed, so it waits for a worker that fits, or for your decision'
+    : describeWait(job)
+}
+
 /** What it waits for, or why it has failed. */
 export function reasonOf(job: JobStatus): string {
-  const reason =
-    job.state === 'dead' ? (job.error ?? '') : isEnd(job.state) ? '' : describeWait(job)
+  const reason = job.state === 'dead' ? (job.error ?? '') : isEnd(job.state) ? '' : waitText(job)
   return clipped(reason, reasonLengthMax)
 }
 

@@ -13,34 +13,36 @@ import type {
 import { pageOfList } from '@myelin/feature'
 import { type JobState, type JobStatus, jobStates } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
-import { hasNames, namesText } from '../../job-names.ts'
+import { hasNames } from '../../job-names.ts'
 import { jobIdPattern } from '../../job-rules.ts'
 import { rateText, remarkOn } from '../job-tables.ts'
-import {
-  clipped,
-  jobAddress,
-  jobLink,
-  pauseAction,
-  reasonLengthMax,
-  reasonOf,
-  stateBadge,
-} from './phrases.ts'
+import { jobAddress, jobLink, namesCell, pauseAction, reasonOf, stateBadge } from './phrases.ts'
 import type { Place, ShownQueue } from './places.ts'
 import type { Sample } from './queue-history.ts'
+import { beingRead } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
 
 const queuesMax = 25
 const choicesMax = 100
 const jobsMax = 50
+const searching =
+  'Searching. In a broker, the first search reads all jobs, which may take a minute.'
 const workersMax = 3
 const shownStates = ['waiting', 'delayed', 'running', 'dead', 'done'] as const
+
+interface Listed {
+  readonly jobs: readonly JobStatus[]
+  /** Why there are none. */
+  readonly says?: string | undefined
+}
 
 interface Look extends ViewRequest {
   readonly places: readonly Place[]
   readonly nowMs: number
 }
 
-export async function queuesPage({ place, history }: StoreWatch, look: Look): Promise<ViewPage> {
+export async function queuesPage(store: StoreWatch, look: Look): Promise<ViewPage> {
+  const { place, history } = store
   const { query, nowMs } = look
   const all = await place.queues()
   const chosen = all.filter(({ queue }) => queue === (query.queue || queue))
@@ -54,7 +56,7 @@ export async function queuesPage({ place, history }: StoreWatch, look: Look): Pr
   const { items, links } = pageOfList(ordered, { query, key: 'queues', size: queuesMax })
   const shown = new Set(items.map(({ queue }) => queue))
   const [list] = await Promise.all([
-    listBlock(place, all, look),
+    listBlock(store, all, look),
     history.sample(place, { queues: all, shown, nowMs }),
   ])
   const total = (state: JobState): number => chosen.reduce((sum, one) => sum + (one[state] ?? 0), 0)
@@ -105,7 +107,9 @@ function queueRow(
   const served: Cell =
     workers.length === 0
       ? { text: 'no worker', tone: waiting > 0 ? 'bad' : 'quiet' }
-      : `${named} (${slots} at once)`
+      : named.endsWith(')')
+        ? `${named}; ${slots} at once`
+        : `${named} (${slots} at once)`
   const minutes = Math.floor(oldestAgeMs / 60_000)
   const notes: Phrase[] = [
     ...(minutes > 0
@@ -167,12 +171,15 @@ function charts(samples: readonly Sample[], queues: readonly ShownQueue[]): read
 }
 
 async function listBlock(
-  place: Place,
+  store: StoreWatch,
   queues: readonly ShownQueue[],
-  { query, nameOf }: Look,
+  { query, nameOf }: ViewRequest,
 ): Promise<ViewBlock> {
+  const { place } = store
   const { before, ...filter } = query
-  const { jobs, says = 'No job fits.' } = await listed(place, query)
+  const { jobs, says = 'No job fits.' } = await (query.id
+    ? searched(store, query)
+    : listed(store, query))
   const hasKeys = jobs.some(hasNames)
   const pages: ViewLink[] = [
     ...(before ? [{ label: 'Newest', to: { query: filter } }] : []),
@@ -183,7 +190,7 @@ async function listBlock(
   return {
     kind: 'table',
     id: 'jobs',
-    title: 'Newest jobs',
+    title: query.id ? 'Search' : 'Newest jobs',
     filters: [
       { key: 'id', label: 'Key, label or id' },
       {
@@ -206,9 +213,7 @@ async function listBlock(
       key: job.id,
       cells: [
         jobLink(place, job.id),
-        ...(hasKeys
-          ? [{ text: clipped(namesText(job), reasonLengthMax), to: jobAddress(place, job.id) }]
-          : []),
+        ...(hasKeys ? [namesCell(job, jobAddress(place, job.id))] : []),
         job.queue,
         stateBadge(job),
         reasonOf(job),
@@ -221,10 +226,16 @@ async function listBlock(
   }
 }
 
+async function searched(store: StoreWatch, query: ViewRequest['query']): Promise<Listed> {
+  const key = JSON.stringify([query.id, query.queue, query.state, query.before])
+  const { value, says } = await store.searches.of(key, () => listed(store, query))
+  return value ?? { jobs: [], says: says === beingRead.says ? searching : says }
+}
+
 async function listed(
-  place: Place,
-  { queue, state, before, id }: Look['query'],
-): Promise<{ jobs: readonly JobStatus[]; says?: string }> {
+  { place }: StoreWatch,
+  { queue, state, before, id }: ViewRequest['query'],
+): Promise<Listed> {
   try {
     if (id && jobIdPattern.test(id)) return { jobs: [await place.status(id)] }
     const filter = {

@@ -7,6 +7,7 @@ import { JobWatch } from './job-watch.ts'
 import type { Place, ShownQueue } from './places.ts'
 import { QueueHistory } from './queue-history.ts'
 import { Readings } from './readings.ts'
+import { SearchResults } from './search-results.ts'
 import { SleepingSearch, sleepsForMessage } from './sleeping-search.ts'
 
 const jobsMax = 200
@@ -15,6 +16,7 @@ export class StoreWatch {
   readonly place: Place
   readonly history = new QueueHistory()
   readonly readings: Readings
+  readonly searches: SearchResults
   readonly #sleeping: SleepingSearch
   readonly #awake: AwakeSearch
   readonly #jobs = new RecentMap<string, JobWatch>(jobsMax)
@@ -23,6 +25,7 @@ export class StoreWatch {
   constructor(place: Place, clock: Clock) {
     this.place = place
     this.readings = new Readings(clock)
+    this.searches = new SearchResults(clock)
     this.#sleeping = new SleepingSearch(place, clock)
     this.#awake = new AwakeSearch({
       place,

@@ -84,15 +84,18 @@ function spanOf(
     entry
   const error = entry.error ?? failures?.at(-1)?.error
   const result = kind === 'message' ? undefined : results.get(name)
-  const to = jobAddress(place, job.id, { only: query.only, from: query.from, step: name })
+  // With a path of its own, the page scrolls to its top, where the result is.
+  const to = {
+    path: ['job', job.id, 'result', name],
+    query: { at: query.at, only: query.only, from: query.from },
+  }
   const isCut = result === null || (result?.length ?? 0) > reasonLengthMax
   const notes: (readonly Phrase[] | false | undefined)[] = [
     question !== undefined && ['Asks: ', valueText(question, reasonLengthMax)],
     from !== undefined && [
       entry.by === undefined ? '' : `${entry.by} at `,
       nameOf(from),
-      ' has sent: ',
-      valueText(value, reasonLengthMax),
+      value === undefined ? ' has sent it' : ` has sent: ${valueText(value, reasonLengthMax)}`,
     ],
     typeof result === 'string' && ['Result: ', result],
     isCut && [{ text: 'Show the whole result', to }],
