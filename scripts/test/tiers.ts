@@ -153,7 +153,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
   ],
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
   authority: ['features/threshold/test/second-day.e2e.test.ts'],
-  dashboard: ['lab/test/dashboard.e2e.test.ts'],
+  dashboard: ['lab/test/dashboard.e2e.test.ts', 'lab/test/job-search.e2e.test.ts'],
   proofs: ['features/scores/test/real-proof.e2e.test.ts'],
   shares: [
     'apps/cli/test/frameworks.e2e.test.ts',

@@ -11,6 +11,7 @@ import { NoticeOffer } from '../notices.tsx'
 import { needCount, state } from '../store.ts'
 import { counted, numberText } from '../words.ts'
 import { Troubles } from './health.tsx'
+import { JobSearch } from './job-search.tsx'
 import { DeadLetters } from './mail.tsx'
 
 export function NeedsYou(): VNode {
@@ -27,8 +28,9 @@ export function NeedsYou(): VNode {
       : `Needs you (${numberText(count)})`
   return (
     <>
-      <header class="head">
+      <header class="head narrow">
         <h1 tabIndex={-1}>{title}</h1>
+        {news.views?.some(({ name }) => name === 'jobs') && <JobSearch />}
         <p class="summary">
           {isCalm &&
             `All is well (${counted(checks.length, 'check')}). Questions, approvals and failures appear here.`}
