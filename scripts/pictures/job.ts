@@ -24,6 +24,7 @@ jobs.work<{ order: number; euros: number }>('refund', async (job) => {
   await job.step('ask the model', async () => {
     await sleep(800)
     if (++calls === 1) throw new Error('429 Too Many Requests')
+    return 'The photo shows a cracked shade, so a refund is justified.'
   })
   await Promise.all([
     job.child('check the customer', 'fraud-check', 1500),
@@ -31,12 +32,17 @@ jobs.work<{ order: number; euros: number }>('refund', async (job) => {
   ])
   await job.receive('approval', {
     question: `Refund ${euros} euros for the order ${order}? The lamp arrived broken.`,
+    choices: ['approve', 'decline'],
   })
 })
-const job = await jobs.submit('refund', { order: 4711, euros: 240 })
+const job = await jobs.submit(
+  'refund',
+  { order: 4711, euros: 240 },
+  { idempotencyKey: 'order-4711' },
+)
 const page = await openDashboard(await openBrowser(scene), machine, { view: `/jobs/job/${job.id}` })
 await page.setViewportSize({ width: 1280, height: 732 })
-await page.getByRole('textbox').waitFor()
+await page.getByRole('button', { name: 'approve' }).waitFor()
 await sleep(2500)
 await page.screenshot({ path })
 console.log(`saved ${path}`)
