@@ -288,7 +288,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
   }
 
   meter(): () => number {
-    return () => this.link.transit.sentBytes
+    return () => this.link.transit.sentBytes + this.#search.readBytes
   }
 
   serve(consumer: Consumer): JobSource {
