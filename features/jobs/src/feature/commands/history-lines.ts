@@ -48,8 +48,8 @@ export function shownEntry(entry: HistoryEntry): object {
   }
 }
 
-function hasLines({ state, question }: HistoryEntry): boolean {
-  return state === 'open' && typeof question === 'string' && question.includes('\n')
+function hasLines({ question }: HistoryEntry): boolean {
+  return typeof question === 'string' && question.includes('\n')
 }
 
 /** The bar keeps a question from passing for a line of the command. */

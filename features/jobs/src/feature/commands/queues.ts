@@ -30,7 +30,8 @@ export const jobQueues = defineCommand({
     ])
     const titles = ['queue', ...jobStates, 'workers'].map((title) => title.toUpperCase())
     const fit = { whole: 'QUEUE', wrap: 'WORKERS', spare: ['CANCELLED', 'DELAYED'] }
-    if (rows.length === 0 && !output.isJson) output.note('no jobs are kept here')
+    if (rows.length === 0 && !output.isJson)
+      output.note('no jobs are kept here; workers of other agents appear with the first one')
     else output.result(found, () => output.table([titles, ...rows], fit))
     return 0
   },
