@@ -7,5 +7,5 @@ export async function complete(prompt: string): Promise<Response> {
   if (++calls % 5 === 0) return new Response('', { status: 429, headers: { 'retry-after': '2' } })
   if (prompt.startsWith('List'))
     return new Response(Array.from({ length: 10 }, (_, at) => `topic ${at + 1}`).join('\n'))
-  return new Response(prompt.startsWith('Answer') ? 'An answer.' : `A note on ${prompt.slice(8)}.`)
+  return new Response('An answer.')
 }

@@ -1,13 +1,14 @@
-// Runs the example with the packed package, in a network of its own, and kills its worker and then its
-// keeper after each stored step.
+// Runs the example with the packed package, in a network of its own, and kills its workers with their
+// agent, and then its keeper, after each stored step.
 
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { Installation, skipWithoutOwnNetwork as skip } from '@myelin/fixtures/samples/installation'
+import { Installation, skipWithoutOwnNetwork } from '@myelin/fixtures/samples/installation'
+import { python } from '@myelin/fixtures/samples/python'
 import type { JobStatus } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
@@ -24,13 +25,36 @@ export async function complete(prompt) {
   return status === 200 ? model.complete(prompt) : new Response('', { status, headers: { 'retry-after': '1' } })
 }
 `
+/** The same in Python, where several threads compete for the file. */
+const gatedPythonModel = `import os, time
+
+def explain(topic):
+    while True:
+        try:
+            os.remove("permit-note")
+            break
+        except FileNotFoundError:
+            time.sleep(0.02)
+    with open("calls", "a") as calls:
+        calls.write(f"200 {topic}\\n")
+    return f"A note on {topic}."
+`
+const order = JSON.stringify({ number: '4711', customer: 'north', question: 'Why?' })
+const post = `const body = process.argv[1]
+const response = await fetch('http://127.0.0.1:8080/orders', { method: 'POST', body })
+console.log((await response.json()).id)`
+
+const skip =
+  skipWithoutOwnNetwork ||
+  (python === '' && 'Python 3.11 or later is not installed') ||
+  (spawnSync(python, ['-c', 'import pydantic']).status !== 0 && 'Python lacks Pydantic')
 
 test('no stored model call is made twice, whichever process is killed', {
   skip,
   tags: ['slow'],
 }, async () => {
   await using opened = new AsyncDisposableStack()
-  const installation = opened.use(await Installation.open({ hasOptional: false }))
+  const installation = opened.use(await Installation.open({ hasOptional: false, beside: ['zod'] }))
   const cwd = mkdtempSync(join(installation.folder, 'example-'))
   const write = (file: string, text: string): void => {
     writeFileSync(join(cwd, 'draft'), text)
@@ -40,7 +64,8 @@ test('no stored model call is made twice, whichever process is killed', {
   cpSync(import.meta.dirname, cwd, { recursive: true })
   renameSync(join(cwd, 'model.ts'), join(cwd, 'stand-in.ts'))
   write('model.ts', gatedModel)
-  assert.ok(linesOf('agent.ts').length <= 60)
+  write('model.py', gatedPythonModel)
+  assert.ok(linesOf('workflow.ts').length <= 60)
 
   const start = (...words: string[]) => {
     const [program = '', ...rest] = installation.inNetwork(words)
@@ -63,44 +88,55 @@ test('no stored model call is made twice, whichever process is killed', {
   }
   const serve = async (...words: string[]) => {
     const service = start(...words)
-    await eventually(() => /"ready"|working/.test(service.said), { what: words[1] ?? '' })
+    await eventually(() => /"ready"|working|listening/.test(service.said), { what: words[1] ?? '' })
     return service
   }
   const myelin = async (words: string): Promise<string> => {
     const command = start('myelin', ...words.split(' '))
-    assert.deepEqual(await command.ended, [0, null], words)
+    assert.deepEqual(await command.ended, [0, null], `myelin ${words.split(' ')[0]}`)
     return command.said.trim()
   }
   const until = (what: string, holds: (jobs: JobStatus[]) => unknown) =>
     eventually(async () => holds(JSON.parse(await myelin('job list --json')).jobs), { what })
 
-  await myelin('init boss')
+  const submit = async (): Promise<string> => {
+    const service = await serve(process.execPath, 'service.ts')
+    const caller = start(process.execPath, '--input-type=module', '--eval', post, order)
+    assert.deepEqual(await caller.ended, [0, null])
+    await service.kill()
+    return caller.said.trim()
+  }
+  const startWorkers = async () => [
+    start('myelin', 'up', '--config', 'back.toml'),
+    start('env', 'MYELIN_HOME=back', python, 'notes.py'),
+    await serve('env', 'MYELIN_HOME=back', process.execPath, 'worker.ts'),
+  ]
+
+  await myelin('init front')
+  await myelin('init back --home back --config back.toml')
   const up = ['myelin', 'up', '--json', '--listen', '/ip4/127.0.0.1/tcp/7400']
   let keeper = await serve(...up)
-  let worker = await serve(
-    process.execPath,
-    'agent.ts',
-    JSON.parse(await myelin('invite --json')).token,
-  )
-  const id = await myelin('job submit question why')
+  await myelin(`join ${JSON.parse(await myelin('invite --json')).token} --config back.toml`)
+  let workers = await startWorkers()
+  const id = await submit()
   for (let step = 1; step <= 12; step += 1) {
-    if (step === 5) {
-      write('permit', '429')
-      await eventually(() => linesOf('calls').length === 5)
-    }
     if (step === 12) {
-      await until('the question', (jobs) => jobs.at(-1)?.sleep?.messages.includes('approval'))
-      await myelin(`job answer ${id} approval yes`)
+      await until('the question', (jobs) => jobs.at(-1)?.sleep?.messages.includes('review'))
+      const digest = /digest (\w+)/.exec(await myelin(`job show ${id}`))?.[1]
+      await myelin(`job answer ${id} review approve --digest ${digest}`)
+      write('permit', '429')
+      await eventually(() => linesOf('calls').length === 12)
     }
-    write('permit', '200')
+    write(step === 1 || step === 12 ? 'permit' : 'permit-note', '200')
     await until(`step ${step}`, (jobs) =>
-      step === 12 ? jobs.at(-1)?.steps === 13 : jobs.filter(({ steps }) => steps).length === step,
+      step === 12 ? jobs.at(-1)?.steps === 14 : jobs.filter(({ steps }) => steps).length === step,
     )
-    await worker.kill()
-    worker = await serve(process.execPath, 'agent.ts')
+    await Promise.all(workers.map((worker) => worker.kill()))
+    workers = await startWorkers()
     await keeper.kill()
     keeper = await serve(...up)
   }
-  assert.equal(await myelin(`job watch ${id} --wait`), 'An answer.')
+  assert.equal(await submit(), id)
+  assert.match(await myelin(`job watch ${id} --wait`), /"answer": ?"An answer\."/)
   assert.deepEqual([linesOf('calls').length, new Set(linesOf('calls')).size], [13, 13])
 })
