@@ -175,6 +175,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       nodeFlags: quiet,
       needsOwnNetwork: true,
     },
+    deploys: {
+      file: 'lab/faults/deploys/main.ts',
+      summary: 'run the reference application through three rolling deploys and a reboot',
+      needsOwnNetwork: true,
+    },
     storm: {
       file: 'lab/faults/storm/main.ts',
       summary: 'combine kills, full disks, restores, removals and upgrades',

@@ -6,7 +6,7 @@
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
 //   npm run install:servers -- --pytorch   also PyTorch and Transformers, for the stages with language models
 //   npm run install:servers -- --newest    also the newest etcd and NATS, for: npm run lab -- stores
-//   npm run install:servers -- --collector also an OpenTelemetry Collector, for: npm run lab -- servers
+//   npm run install:servers -- --collector also an OpenTelemetry Collector, for the lab's servers and deploys
 
 import { type ExecFileSyncOptions, execFileSync, spawnSync } from 'node:child_process'
 import {

@@ -62,7 +62,7 @@ const simulation = (name: string, ...words: string[]): Call => ({
 const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStage, 'run'>>> = {
   programs: {
     summary: 'installs the third-party tools',
-    command: script('install:servers', '--', '--build', '--pytorch'),
+    command: script('install:servers', '--', '--build', '--pytorch', '--collector'),
     environment: { TEST_STRICT: '1' },
     inputs: 'everything',
     dependsOn: 'machine',
@@ -128,6 +128,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     ...tool('fleet', '--jobs', '10000'),
     minutes: 6,
     when: 'alone',
+  },
+  deploys: {
+    summary: 'the reference application on two machines, through three deploys and a reboot',
+    ...tool('deploys'),
+    needsPackage: true,
+    minutes: 2.5,
+    weight: 2,
   },
   links: {
     summary: 'every feature that carries data, over far, slow and failing links',

@@ -5,6 +5,7 @@ import { axe } from '@myelin/fixtures/assistants/axe'
 import { mcpPrograms } from '@myelin/fixtures/shares/mcp-programs'
 import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 import { toolsFolder } from '@myelin/testkit'
+import { libraries } from '../../lab/faults/deploys/libraries.ts'
 import { tlcArtifact, tlcPath } from '../../lab/specs/tla.ts'
 import { type CondaPackage, fromPypi, type PypiPackage, versions } from './versions.ts'
 
@@ -160,6 +161,13 @@ const mcpForPython = [
   ...(['pydantic-ai-slim', 'langchain'] as const).map((name) => fromPypi(name, 'mcp')),
 ]
 
+const tracesForNode = (
+  ['@opentelemetry/sdk-node', '@opentelemetry/instrumentation-http'] as const
+).map((name) => `${name}@${versions.npm[name]}`)
+const notesForPython = (
+  ['pydantic', 'opentelemetry-distro', 'opentelemetry-exporter-otlp-proto-http'] as const
+).map((name) => fromPypi(name))
+
 export const toBuild: readonly (Server & {
   readonly command: readonly [string, ...string[]]
   readonly folder?: string
@@ -201,6 +209,20 @@ export const toBuild: readonly (Server & {
       mcpPrograms.python,
       ...mcpForPython,
     ],
+  },
+  {
+    package: 'research-agent-for-node',
+    version: tracesForNode.join(' '),
+    program: libraries.openTelemetry,
+    for: 'the traces of the reference application',
+    command: ['npm', 'install', '--ignore-scripts', '--prefix', libraries.folder, ...tracesForNode],
+  },
+  {
+    package: 'research-agent-for-python',
+    version: notesForPython.join(' '),
+    program: libraries.instrument,
+    for: 'the Python worker of the reference application',
+    command: ['python3', '-m', 'pip', 'install', '-qU', '-t', libraries.python, ...notesForPython],
   },
   {
     package: 'quickjs-ng',
@@ -295,11 +317,11 @@ export const newest: typeof toBuild = Object.entries({
   folder: join(root, 'lab', 'faults', 'stores', 'newest'),
 }))
 
-/** No test needs it. */
+/** The stage `deploys` and the table of servers in trouble need it. */
 export const collector: (typeof toBuild)[number] = {
   package: 'otelcol',
   program: 'otelcol',
-  for: 'a collector of traces in trouble',
+  for: 'a collector of traces',
   command: ['go', 'build', '-o', join(tools, 'bin', 'otelcol'), '.'],
   folder: join(root, 'lab', 'faults', 'servers', 'collector'),
 }
