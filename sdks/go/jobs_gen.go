@@ -324,7 +324,7 @@ type JobStepParams struct {
 	// True if no further attempt can succeed.
 	IsFinal bool `json:"isFinal,omitempty"`
 	// It is one of begin, finish, sleep, receive, child, deliver, observe, suspend, retry, due, again,
-	// postpone, abandon, misfit.
+	// postpone, abandon.
 	Action  string         `json:"action"`
 	Name    string         `json:"name,omitempty"`
 	Value   any            `json:"value,omitempty"`

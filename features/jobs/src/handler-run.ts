@@ -145,7 +145,7 @@ export class HandlerRun {
     if (this.#aborted !== undefined) throw this.#aborted.reason
     const job = this.#describe()
     if (contract !== undefined)
-      Object.assign(job, { input: await this.#parsed(contract, job.input) })
+      Object.assign(job, { input: await parsedBy(contract, ['input', job.input], refusal) })
     const returned = await (decode ? handler(job, this.#door) : handler(job))
     const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
     this.#act()
@@ -158,15 +158,6 @@ export class HandlerRun {
     if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
     this.#steps?.stop()
     return result
-  }
-
-  async #parsed(contract: Contract, input: unknown): Promise<unknown> {
-    try {
-      return await parsedBy(contract, ['input', input], refusal)
-    } catch (error) {
-      if (error instanceof Refusal) await this.#replay?.refuseInput(error.message)
-      throw error
-    }
   }
 
   /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */

@@ -39,7 +39,6 @@ const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
     const terms = childTermsOf(queue, fromProgram('input', packed), options)
     return replay.child(name, { ...terms, trace })
   },
-  misfit: (replay, { error = '' }) => replay.refuseInput(reasonOf(error)).then(() => undefined),
   again: (replay, { name = '' }) => replay.again(name),
   postpone: (replay, { name = '' }) => void replay.postpone(name),
   abandon: (replay, { name = '' }) => replay.abandon(name).then(() => undefined),

@@ -77,7 +77,6 @@ const stepCall = {
     'again',
     'postpone',
     'abandon',
-    'misfit',
   ),
   name,
   value,

@@ -4,7 +4,7 @@
 
 import { describeError } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'
-import { asMisfit, hasCode, isMisfit, jobError } from '../errors.ts'
+import { hasCode, isMisfit, jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { checkOptions, type ReceiveOptions, type StepOptions, stepRules } from '../options.ts'
@@ -121,12 +121,6 @@ export class Replay {
     if (!isMisfit(error) || !this.#fit.waitsForFit) this.#interrupt(error)
     else if (!this.#fit.isEnding)
       await this.#fit.ask(error.message).catch((other) => this.#interrupt(other))
-  }
-
-  /** The input does not fit the contract of the worker. If the job has stored calls, it has fitted another. */
-  async refuseInput(reason: string): Promise<void> {
-    const error = jobError('JOB_INPUT', reason)
-    await this.fail(this.#journal.index.calls.size > 0 ? asMisfit(error) : error)
   }
 
   #interrupt(error: unknown): void {

@@ -788,7 +788,7 @@ public abstract class JobMethods {
          * @param run The number of the run on this connection.
          * @param action It is one of {@code begin}, {@code finish}, {@code sleep}, {@code receive}, {@code child},
          * {@code deliver}, {@code observe}, {@code suspend}, {@code retry}, {@code due}, {@code again}, {@code
-         * postpone}, {@code abandon}, {@code misfit}.
+         * postpone}, {@code abandon}.
          */
         public JobStepParams(long run, String action) {
             fields.put("run", run);

@@ -109,7 +109,7 @@ class Attempt:
         ending: dict[str, Any]
         try:
             with self._facts.span.activate():
-                await self._parse_input()
+                self._parse_input()
                 ending = {"result": self._pack_result(await self._work(handler, threads, spawn))}
             self._facts.end_span()
         except Exception as error:
@@ -137,19 +137,9 @@ class Attempt:
                 with contextlib.suppress(MyelinError):
                     await call(self._link, "job-finish", {"run": self._run, **refusal})
 
-    async def _parse_input(self) -> None:
-        rules = self._worker.rules
-        if rules.contract is None:
-            return
-        try:
-            self.job.input = rules.contract._parse("input", self.job.input)
-        except Refused as misfit:
-            # A job that has stored steps has fitted the contract of another worker.
-            if rules.waits_for_fit:
-                await call(
-                    self._link, "job-step", {"run": self._run, "action": "misfit", "error": str(misfit)}
-                )
-            raise
+    def _parse_input(self) -> None:
+        if contract := self._worker.rules.contract:
+            self.job.input = contract._parse("input", self.job.input)
 
     def _pack_result(self, result: Any) -> Packed:
         contract = self._worker.rules.contract

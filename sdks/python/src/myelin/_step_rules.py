@@ -16,7 +16,6 @@ class StepRules:
     legacy_steps: bool | None = None
     parallel_steps: bool | None = None
     has_keep_runs: bool = False
-    waits_for_fit: bool = False
     contract: Contract[Any, Any] | None = None
 
     def __post_init__(self) -> None:

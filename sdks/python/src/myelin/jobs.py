@@ -383,8 +383,7 @@ def _work_terms(
     # An earlier agent refuses these, so the agent has their defaults.
     params |= given(keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None)
     params |= given(version=version, onChangedCode=on_changed_code)
-    has_keep_runs, waits = keep_runs is not None, on_changed_code == "wait"
-    return params, StepRules(cleans_up, legacy_steps, parallel_steps, has_keep_runs, waits, contract)
+    return params, StepRules(cleans_up, legacy_steps, parallel_steps, keep_runs is not None, contract)
 
 
 def _copy(labels: Mapping[str, str] | None) -> Any:

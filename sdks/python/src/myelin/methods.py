@@ -1760,8 +1760,7 @@ class Methods(Caller):
         :param run: The number of the run on this connection.
         :param is_final: True if no further attempt can succeed.
         :param action: It is one of ``begin``, ``finish``, ``sleep``, ``receive``, ``child``,
-        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``,
-        ``misfit``.
+        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``.
         :param trace: The span that leads to a child.
         :param is_live: True if the program takes ``news`` and open steps.
         :param is_resumable: True if its handler can continue after this sleep.

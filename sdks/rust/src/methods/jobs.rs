@@ -618,7 +618,7 @@ pub struct JobStepParams {
     /// True if no further attempt can succeed.
     pub is_final: bool,
     /// It is one of `begin`, `finish`, `sleep`, `receive`, `child`, `deliver`, `observe`,
-    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`, `misfit`.
+    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`.
     pub action: String,
     pub name: Option<String>,
     pub value: Option<Json>,
