@@ -24,6 +24,7 @@ import {
   type PartOptions,
   partRules,
 } from './handle-options.ts'
+import { deleteJob } from './job-deletion.ts'
 import type { JobParts } from './job-parts.ts'
 import { JournalReader, type WaitReference } from './journal-reader.ts'
 import {
@@ -323,30 +324,14 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
    */
   async delete(options: WaitOptions = {}): Promise<void> {
     checkOptions('job.delete', options, waitRules)
-    await this.#delete(options)
+    if (this.#isDeleted) throw unknownJob(this.id)
+    await deleteJob(this.#parts, options)
     this.#isDeleted = true
   }
 
   #reader(options: WaitOptions): JournalReader {
     if (this.#isDeleted) throw unknownJob(this.id)
     return new JournalReader(this.#parts, options)
-  }
-
-  async #delete(options: WaitOptions): Promise<void> {
-    const { id, backend, retrier } = this.#parts
-    let { state } = await this.#call('status', options)
-    while (state !== 'running') {
-      if ((await retrier.call(backend, () => backend.delete([{ id, state }]), options)) > 0) return
-      // The job has changed its state meanwhile, or the answer to its deletion was lost.
-      const now = await this.#call('status', options).catch((error: unknown) => {
-        if (!hasCode(error, 'JOB_UNKNOWN')) throw error
-      })
-      if (now === undefined) return
-      if (now.state === state)
-        throw jobError('JOB_CONFLICT', `the job ${id} keeps changing; cancel it first`)
-      state = now.state
-    }
-    throw jobError('JOB_CONFLICT', `the job ${id} is running; cancel it first`)
   }
 
   /** `read` is the number of parts that the reader had before the page. */

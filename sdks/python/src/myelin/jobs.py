@@ -9,7 +9,6 @@ import builtins
 import logging
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 
 from . import _fork, _tracing
@@ -18,6 +17,9 @@ from ._calls import call, given
 from ._interrupts import interrupts
 from ._job_values import pack, span, span_from
 from ._queue_contracts import Queue, as_input_error, queue_parts
+from ._queue_status import QueueStatus as QueueStatus
+from ._queue_status import QueueWorker as QueueWorker
+from ._queue_status import queue_from
 from ._run_facts import span_facts
 from ._step_rules import StepRules
 from .errors import AgentGone, MyelinError
@@ -65,39 +67,6 @@ class WorkOptions(TypedDict, total=False):
     legacy_steps: bool
     """True gives steps the rules of the first build of 0.3.0 (docs/reference/stability.md). False gives the
     current rules, as the default does, but without the warnings about their differences."""
-
-
-@dataclass(frozen=True)
-class QueueWorker:
-    """A worker that serves a queue."""
-
-    agent: str
-    concurrency: int
-    running: int
-    is_failing: bool = False
-    """Whether it has failed three or more different jobs since its last success."""
-    is_draining: bool = False
-    """Whether it only finishes its running jobs."""
-    version: int = 1
-    """That of its workflow."""
-
-
-@dataclass(frozen=True)
-class QueueStatus:
-    """The jobs of a queue by their states, and who serves it."""
-
-    queue: str
-    waiting: int
-    delayed: int
-    running: int
-    done: int
-    dead: int
-    cancelled: int
-    workers: list[QueueWorker]
-    is_paused: bool = False
-    """A paused queue accepts jobs and starts none."""
-    rate_limit: tuple[int, float] | None = None
-    """At most so many runs start in any period of so many seconds."""
 
 
 class Jobs:
@@ -204,7 +173,7 @@ class Jobs:
         self, *, at: str | None = None, timeout: float | None = None
     ) -> builtins.list[QueueStatus]:
         """Returns the counts and workers of each queue. Raises ``JOB_UNREACHABLE`` after ``timeout``."""
-        return [_queue_from(one) for one in (await self._call("job-queues", timeout, at=at))["queues"]]
+        return [queue_from(one) for one in (await self._call("job-queues", timeout, at=at))["queues"]]
 
     async def delete(
         self,
@@ -388,21 +357,3 @@ def _work_terms(
 
 def _copy(labels: Mapping[str, str] | None) -> Any:
     return dict(labels) if isinstance(labels, Mapping) else labels
-
-
-def _queue_from(received: dict[str, Any]) -> QueueStatus:
-    counts = {
-        state: received[state] for state in ("waiting", "delayed", "running", "done", "dead", "cancelled")
-    }
-    workers = [_worker_from(one) for one in received["workers"]]
-    is_paused, limit = received.get("isPaused", False), received.get("rateLimit")
-    rate_limit = (limit["starts"], limit["periodMs"] / 1000) if limit else None
-    return QueueStatus(
-        received["queue"], workers=workers, is_paused=is_paused, rate_limit=rate_limit, **counts
-    )
-
-
-def _worker_from(received: dict[str, Any]) -> QueueWorker:
-    is_failing, is_draining = received.get("isFailing", False), received.get("isDraining", False)
-    slots = received["concurrency"], received["running"]
-    return QueueWorker(received["agent"], *slots, is_failing, is_draining, received.get("version") or 1)
