@@ -91,6 +91,8 @@ export class Fabric extends FabricPeers implements Agent {
   readonly shedding: Shedding
   /** Set while the agent closes within a limit that the user has given. Features then wait for no transfer. */
   isCloseLimited = false
+  /** That limit. @internal */
+  closeLimitMs = 0
   /** The peers that may get what is not addressed to them. */
   readonly audience: Audience
   /** Set while the agent retains topics. Returns undefined for any other topic. @internal */

@@ -57,7 +57,7 @@ export class Workers {
   readonly sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
     QueueWorker,
-    StartedWorker & { readonly search: KeeperSearch | undefined }
+    StartedWorker & { readonly search: KeeperSearch | undefined; readonly isOwn: boolean }
   >()
   #isClosed = false
 
@@ -128,7 +128,7 @@ export class Workers {
       close: (drainMs, terms) => stop(worker.close(drainMs, terms)),
       abandon: () => stop(worker.abandon()),
     }
-    this.#started.set(worker, { ...started, search })
+    this.#started.set(worker, { ...started, search, isOwn: program === this })
     return started
   }
 
@@ -137,11 +137,18 @@ export class Workers {
     for (const { search } of this.#started.values()) search?.meet(keeper)
   }
 
-  /** Running jobs go back to their queues. */
+  /**
+   * Running jobs go back to their queues. Another program cannot drain its workers before the agent stops,
+   * so those get `drainMs` first, if the owner has set that.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
-    const isFixed = this.#parts.host.fabric.isCloseLimited
-    await Promise.all(Array.from(this.#started.values(), ({ close }) => close(0, { isFixed })))
+    const { isCloseLimited: isFixed, closeLimitMs } = this.#parts.host.fabric
+    await Promise.all(
+      Array.from(this.#started.values(), ({ close, isOwn }) =>
+        close(isOwn ? 0 : closeLimitMs, { isFixed }),
+      ),
+    )
   }
 }
 

@@ -275,6 +275,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     await using _rest = this.#opened
     this.#state.onClosing()
     this.fabric.isCloseLimited = this.#closeOptions?.drainMs !== undefined
+    this.fabric.closeLimitMs = this.#closeOptions?.drainMs ?? 0
     this.fabric.abortHandlers()
     await this.features.close(this.#closeOptions?.drainMs ?? drainMsByDefault)
   }
