@@ -23,7 +23,7 @@ export interface Door {
   onSleep?: () => void
   onWake?: () => void
   /** Called in place of a warning in this process. */
-  onChange?: (reason: string) => void
+  onChange?: (text: string) => void
 }
 
 export interface HandlerTerms extends RunTerms {
@@ -263,7 +263,7 @@ export class HandlerRun {
     this.#replay ??= new Replay(
       this.#terms,
       this.#host,
-      this.#terms.decode && ((reason) => this.#door.onChange?.(reason)),
+      this.#terms.decode && ((text) => this.#door.onChange?.(text)),
     )
     return this.#replay
   }

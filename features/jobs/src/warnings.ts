@@ -60,13 +60,20 @@ export function warnOfUnawaitedCall(): void {
   )
 }
 
-export function changedCodeText(queue: string, reason: string): string {
-  const advice =
-    'give changed workflows a new version, or set onChangedCode of the worker to "wait"'
-  const otherwise = 'if the code is unchanged, move what it awaits outside of steps into a step'
-  return `the code of "${queue}" does not fit a job, which continues: ${reason}; ${advice}; ${otherwise}`
+const changedCodeAdvice = {
+  continues:
+    'give changed workflows a new version, or set onChangedCode of the worker to "wait"; if the code is unchanged, move what it awaits outside of steps into a step',
+  waits: 'deploy code that fits, or answer the question of the job',
+} as const
+
+export function changedCodeText(
+  queue: string,
+  reason: string,
+  job: keyof typeof changedCodeAdvice,
+): string {
+  return `the code of "${queue}" does not fit a job, which ${job}: ${reason}; ${changedCodeAdvice[job]}`
 }
 
-export function warnOfChangedCode(queue: string, reason: string): void {
-  warnOnce('JOB_CODE_CHANGED', changedCodeText(queue, reason))
+export function warnOfChangedCode(text: string): void {
+  warnOnce('JOB_CODE_CHANGED', text)
 }

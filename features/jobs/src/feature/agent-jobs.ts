@@ -46,7 +46,7 @@ import { deleteAll } from './delete-all.ts'
 import { WorkerSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
 import { measureQueues } from './job-gauges.ts'
-import { jobsHealth, versionHealth } from './jobs-health.ts'
+import { deployHealth, jobsHealth } from './jobs-health.ts'
 import { KeeperServer } from './keeper-server.ts'
 import { callType, jobsFile } from './names.ts'
 import { allows } from './rights.ts'
@@ -344,7 +344,7 @@ export class Jobs {
       nameOf,
       overviews: this.overviews(),
     })
-    return [...own, ...(await versionHealth(this.overviews())), ...brokers]
+    return [...own, ...(await deployHealth(this.overviews())), ...brokers]
   }
 
   async forgetPeer(peer: AgentId): Promise<RemainingParts> {

@@ -3,9 +3,11 @@
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { JobStatus } from '../backend.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { deletionAdvice } from '../keeper/reopening-store.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
+import { isChangedCode } from '../steps/journal-fit.ts'
 import type { QueueWorker } from '../worker.ts'
 import type { Workers } from './workers.ts'
 
@@ -106,25 +108,40 @@ function* queueWarnings(
   }
 }
 
-/** Looks at the newest waiting jobs of queues that have workers. */
-export async function versionHealth(
-  overviews: readonly Overview[],
-): Promise<readonly HealthLine[]> {
-  const looks = overviews.flatMap(({ queues, latest }) =>
-    queues
-      .filter(({ waiting, workers }) => waiting > 0 && workers.length > 0)
-      .slice(0, namedMax)
-      .map(({ queue }) => latest(lookedMax, { queue, state: 'waiting' }).catch(() => [])),
-  )
-  const unserved = (await Promise.all(looks))
-    .flat()
-    .filter((job) => job.version && job.workers === 0)
-  const texts = unserved.map(
-    ({ queue, version }) => `jobs of "${queue}" wait for a worker of version ${version}`,
-  )
-  return [...new Set(texts)].map((says) =>
-    warning('versions', says, 'start a worker with that version'),
-  )
+/** Looks at the newest jobs of queues that have workers, for those that a deploy has stopped. */
+export async function deployHealth(overviews: readonly Overview[]): Promise<readonly HealthLine[]> {
+  const texts = async (
+    state: 'waiting' | 'delayed',
+    describe: (job: JobStatus) => string | false,
+  ) => {
+    const looks = overviews.flatMap(({ queues, latest }) =>
+      queues
+        .filter((one) => (one[state] ?? 0) > 0 && one.workers.length > 0)
+        .slice(0, namedMax)
+        .map(({ queue }) => latest(lookedMax, { queue, state }).catch(() => [])),
+    )
+    return [...new Set((await Promise.all(looks)).flat().flatMap((job) => describe(job) || []))]
+  }
+  const [unserved, held] = await Promise.all([
+    texts(
+      'waiting',
+      ({ queue, version, workers }) =>
+        version !== undefined &&
+        workers === 0 &&
+        `jobs of "${queue}" wait for a worker of version ${version}`,
+    ),
+    texts(
+      'delayed',
+      ({ queue, error = '' }) =>
+        isChangedCode(error) && `jobs of "${queue}" wait because their code has changed`,
+    ),
+  ])
+  return [
+    ...unserved.map((says) => warning('versions', says, 'start a worker with that version')),
+    ...held.map((says) =>
+      warning('code', says, 'deploy code that fits, or answer their questions'),
+    ),
+  ]
 }
 
 function workerHealth(worker: QueueWorker): HealthLine {

@@ -10,7 +10,6 @@ import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Trial } from '../trial.ts'
 import type { ValueKind } from '../values.ts'
-import { changedCodeText } from '../warnings.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { JobsHost } from './host.ts'
 import { stackSeparator } from './program-failure.ts'
@@ -145,8 +144,7 @@ export class ProgramWorker {
     const number = nextNumber(this.#call.host)
     const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
     door.onSleep = () => this.#say({ kind: 'asleep', run: number })
-    door.onChange = (reason) =>
-      this.#say({ kind: 'changed', run: number, message: changedCodeText(queue, reason) })
+    door.onChange = (message) => this.#say({ kind: 'changed', run: number, message })
     door.onWake = () =>
       this.#say({
         kind: 'awake',

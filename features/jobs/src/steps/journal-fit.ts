@@ -8,6 +8,7 @@ import { jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import { changedCodeMs, namedCallsMax } from '../limits.ts'
 import { decodeValue } from '../values.ts'
+import { changedCodeText } from '../warnings.ts'
 import { blankOutcome, type CallKind } from './entries.ts'
 import type { CallRecord } from './journal-index.ts'
 import { noteEntry } from './notes.ts'
@@ -52,13 +53,15 @@ export class JournalFit {
     // A handler may leave out what came before its checkpoint.
     const optional =
       host.lease.checkpoint === undefined ? new Set<string>() : index.beforeCheckpoint
+    const isStrict = terms.onChangedCode === 'wait' || host.lease.isTrial === true
     const isChecked = (name: string): boolean =>
       optional?.has(name) === false && !index.unused.has(name) && !index.cleanUps.has(name)
     for (const [name, call] of index.calls)
       if (name.startsWith(questionPrefix)) {
         this.#questions = Math.max(this.#questions, Number(name.slice(questionPrefix.length)) || 0)
         this.#isAsking = call.outcome === undefined
-      } else if (!terms.legacySteps && counts(call) && isChecked(name)) this.#unreached.add(name)
+      } else if (!terms.legacySteps && counts(call, isStrict) && isChecked(name))
+        this.#unreached.add(name)
   }
 
   /** Call it before a checkpoint is saved. Later runs then check the calls that follow it. */
@@ -119,7 +122,7 @@ export class JournalFit {
     if (host.lease.isTrial) return this.#refuse(reason)
     if (this.waitsForFit) return await this.ask(reason, names)
     terms.logger.log('warn', 'job-code-changed', { queue: terms.queue, job: host.lease.id, reason })
-    this.#journal.reportChange(reason)
+    this.#journal.reportChange(changedCodeText(terms.queue, reason, 'continues'))
     if (next !== undefined) this.#leaveOut(names)
   }
 
@@ -131,12 +134,14 @@ export class JournalFit {
     const name = `${questionPrefix}${this.#questions + (this.#isAsking ? 0 : 1)}`
     const question = `The code of "${terms.queue}" does not fit this job: ${reason}.`
     const choices = unreached === undefined ? ['fail'] : ['continue', 'fail']
-    if (!this.#isAsking)
+    if (!this.#isAsking) {
       terms.logger.log('warn', 'job-code-changed', {
         queue: terms.queue,
         job: host.lease.id,
         reason,
       })
+      journal.reportChange(changedCodeText(terms.queue, reason, 'waits'))
+    }
     const found = await this.#waits.receive(name, { question, choices })()
     if (found === 'run' || 'isOpen' in found) {
       const waitedMs = Math.ceil(journal.nowMs - (index.calls.get(name)?.firstMs ?? journal.nowMs))
@@ -177,8 +182,10 @@ export function isChangedCode(error: string): boolean {
   return error.startsWith(changed)
 }
 
-/** A step that has only failed may be renamed or removed, because the job has nothing of it. */
-function counts({ outcome, isCutOff, child, ask, deadlineMs, failures }: CallRecord): boolean {
+/** By default, a step that has only failed may be renamed or removed, although it may have had its effect. */
+function counts(call: CallRecord, isStrict: boolean): boolean {
+  const { outcome, isCutOff, child, ask, deadlineMs, failures, start } = call
   if (outcome !== undefined || isCutOff || child !== undefined) return true
+  if (isStrict && (start ?? failures) !== undefined) return true
   return failures === undefined && (ask ?? deadlineMs) !== undefined
 }

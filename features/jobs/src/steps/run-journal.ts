@@ -82,7 +82,7 @@ export class RunJournal {
   readonly failures: RunFailures = new RunFailures(this.index.unawaited)
   host: RunHost
   /** Tells the programmer of the handler that its code does not fit the journal. */
-  reportChange: (reason: string) => void = (reason) => warnOfChangedCode(this.terms.queue, reason)
+  reportChange: (text: string) => void = warnOfChangedCode
   /** The rights on which outcomes rest, to be checked again at each wake-up. */
   readonly rights: Map<string, () => Promise<boolean>> = new Map()
   /** The kinds of the calls that the handler has made, by their names. */

@@ -159,7 +159,10 @@ export class StepCalls {
     const limited = rateLimit && (await journal.inTurn(() => this.#takeStart(rateLimit)))
     if (limited) return { ...delay, untilMs: () => limited }
     const isOnce = attempts === 1
-    if (isOnce || isCleanUp) await journal.append(noteEntry('start', name, { isCleanUp, isOnce }))
+    // A step that is cut off may have had its effect, so changed code must not pass over it.
+    const isGuarded = journal.terms.onChangedCode === 'wait' && !journal.index.calls.has(name)
+    if (isOnce || isCleanUp || isGuarded)
+      await journal.append(noteEntry('start', name, { isCleanUp, isOnce }))
     step.running = { parts: [], bytes: 0, startMs: journal.terms.clock.monotonicMs() }
     step.refusal = undefined
     this.#steps.set(name, step)

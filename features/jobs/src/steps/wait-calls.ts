@@ -203,7 +203,7 @@ export class WaitCalls {
     if (source === undefined && wait.timeoutMs !== undefined) return bare
     if (source === undefined) throw unreplayable(wait, 'it has timed out, and now has no timeout')
     const inbox = this.#inbox
-    const misfit = inbox.misfit({ ...wait, choices: undefined }, source)
+    const misfit = inbox.misfit(wait, source)
     if (misfit !== undefined) throw unreplayable(wait, `its message ${misfit}`)
     const message = inbox.at(source) as VerifiedMessage
     if (!inbox.isFree(message, wait.name)) throw unreplayable(wait, 'another wait has its message')
@@ -256,7 +256,8 @@ function refusalOf({ from }: Receiving, message: VerifiedMessage): string {
 }
 
 function unreplayable({ name }: Receiving, why: string): JobError {
-  const mend = 'to ask again, retry the job from that wait'
+  const mend =
+    'restore what has changed, or retry the job from that wait, which runs all later steps again'
   return asMisfit(
     jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}; ${mend}`),
   )

@@ -55,9 +55,12 @@ export const deployCases: Cases = {
     assert.deepEqual(rest, ['charge'])
   },
 
-  'a job whose code has changed waits for a worker that fits': async ({ jobs, hand }) => {
+  'a job whose code has changed waits for a worker that fits': async ({ jobs, hand, manager }) => {
     const { job, paid, worker } = await renamed(jobs, hand, { onChangedCode: 'wait' })
     assert.deepEqual((await changeOf(job)).choices, ['continue', 'fail'])
+    await eventually(async () =>
+      /wait because their code has changed/.test(JSON.stringify(await manager.health())),
+    )
     await worker.close()
     hand.jobs.work('q', paying('pay', paid), { onChangedCode: 'wait' })
     assert.equal(await job.result(), 'pay')
@@ -73,6 +76,31 @@ export const deployCases: Cases = {
       else assert.equal(await job.result(), 'charge')
       assert.deepEqual(paid, choice === 'fail' ? ['pay'] : ['pay', 'charge'])
       await worker.close()
+    }
+  },
+
+  'a renamed step that was cut off or has failed lets the job wait': async ({ jobs, hand }) => {
+    const options = { onChangedCode: 'wait' } as const
+    for (const end of [() => new Promise(() => {}), () => assert.fail('a timeout')]) {
+      const paid: string[] = []
+      const old = hand.jobs.work(
+        'q',
+        (job) => job.step('pay', () => paid.push('pay') && end(), { backoffMs: 500 }),
+        options,
+      )
+      const job = await jobs.submit('q')
+      await eventually(() => paid.length)
+      assert.equal((await job.status()).version, 1)
+      await old.close({ drainMs: 0 })
+      const changed = hand.jobs.work(
+        'q',
+        (job) => job.step('charge', () => paid.push('charge')),
+        options,
+      )
+      await changeOf(job)
+      await changed.close()
+      await job.cancel()
+      assert.ok(!paid.includes('charge'))
     }
   },
 
@@ -128,9 +156,12 @@ export const deployCases: Cases = {
     await worker.close()
     const fixed = (job: RunningJob) =>
       Promise.all([branch(job, 'c', 3), job.step('late', () => 0), branch(job, 'b', 3)])
-    hand.jobs.work('q', fixed, { onChangedCode: 'wait' })
+    let starts = 0
+    hand.jobs.work('q', (job) => ++starts && fixed(job))
     await job.retry()
     await job.result()
+    // A misfit would have started it again.
+    assert.equal(starts, 1)
     assert.deepEqual(ran, ['b 0', 'b 1', 'b 2', 'c 0', 'c 1', 'c 2'])
   },
 
@@ -248,11 +279,17 @@ export const deployCases: Cases = {
 
   'an exported job replays against code that fits, and runs no step': async ({ jobs, hand }) => {
     const paid: string[] = []
-    const flow = (name: string, question: string) => async (job: RunningJob<number>) => {
-      const doubled = await job.child<number>('double', 'leaf', job.input)
-      await job.receive('approve', { question: `${question} ${doubled}`, from: [job.submitter] })
-      return await paying(name, paid)(job)
-    }
+    const flow =
+      (name: string, question: string, choices = ['yes', 'no']) =>
+      async (job: RunningJob<number>) => {
+        const doubled = await job.child<number>('double', 'leaf', job.input)
+        await job.receive('approve', {
+          question: `${question} ${doubled}`,
+          choices,
+          from: [job.submitter],
+        })
+        return await paying(name, paid)(job)
+      }
     hand.jobs.work<number>('leaf', ({ input }) => 2 * input)
     hand.jobs.work('q', flow('pay', 'Pay'))
     const job = await jobs.submit('q', 21)
@@ -275,6 +312,10 @@ export const deployCases: Cases = {
       (job: RunningJob) => job.retryAfter(1000),
     ])
       await assert.rejects(replayJob('q', sleeper, sleeping), refusal(/goes to sleep .*"pay"/))
+    await assert.rejects(
+      replayJob('q', flow('pay', 'Pay', ['approve', 'reject']), sleeping),
+      refusal(/none of the choices/),
+    )
     await assert.rejects(replayJob('q', flow('pay', 'Give'), sleeping), refusal(/another question/))
     await assert.rejects(
       replayJob('q', () => 1, sleeping),

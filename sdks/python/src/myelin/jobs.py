@@ -251,6 +251,8 @@ class Jobs:
         it. No step runs and nothing is stored, but the code outside of steps does run. Raises
         ``JOB_CONFLICT`` if the handler does not come to all stored steps and waits, or fails where the job
         has not."""
+        if not isinstance(exported, str):
+            raise MyelinError("JOB_INPUT", "pass the text of job.export() as a str", "usage")
         params, rules = _work_terms(queue, cleans_up=True, lease=None, keep_runs=0)
         terms = Terms(handler, params | {"replayOf": exported}, self._spawn, rules)
         session = await WorkerSession.open(terms, self._agent.link)
