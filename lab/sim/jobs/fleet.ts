@@ -26,7 +26,7 @@ import { resultOf, type ScenarioResult } from '../scenario.ts'
 export const queue = 'work'
 export const leaseMs = 30_000
 const latencyMs = 5
-const nearFabric = { sessionsWith: () => [], transferredBytes: () => 0 }
+const nearFabric = { sessionsWith: () => [], transferredBytes: () => 0, mayTrace: () => true }
 const judge = { gateOf: () => ({ hears: () => 'allowed', maySend: () => true }) }
 
 type Host = ReturnType<Simulation['host']>
