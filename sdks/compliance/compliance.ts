@@ -177,7 +177,9 @@ class Drivers implements AsyncDisposable {
       this.#drivers.set(program, driver)
     }
     if (command === 'kill') {
+      // Until it has ended, it shares the messages of a source with the next reader.
       driver.kill()
+      await driver[Symbol.asyncDispose]()
       this.#drivers.delete(program)
       this.#connected.delete(program)
       return 'ok'
