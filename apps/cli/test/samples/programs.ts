@@ -73,8 +73,12 @@ async function start(sample: Sample, terminal: Terminal): Promise<void> {
   if (sample.isFragment) return
   const stated = sample.output.join('\n')
   assert.ok(isStated(printed), `it printed\n${printed.stdout}\nbut the page says\n${stated}`)
-  const report = /^myelin: .*\n(.*)\n(?: +at .*\n)+/gm
-  const reported = new Set([...printed.stderr.matchAll(report)].map(([, text]) => text))
+  // That is a logged error, or the code of a warning.
+  const report =
+    /^myelin: .*\n(.*)\n(?: +at .*\n)+|^\(node:\d+\) \[(\w+)\] MyelinWarning: .*\n\(Use .*\n/gm
+  const reported = new Set(
+    [...printed.stderr.matchAll(report)].map(([, text, code]) => text ?? code),
+  )
   assert.deepEqual([...reported], sample.reports, `it complained:\n${printed.stderr}`)
   assert.equal(printed.stderr.replace(report, ''), '', `it complained:\n${printed.stderr}`)
 }
