@@ -165,7 +165,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   }
   const quiet = recipients(async (id) => {
     if (agent.mesh?.member(id)?.state !== 'alive' || !judge.awaitsSession(id)) return
-    await (await import('../mesh/agent-mesh.ts')).AgentMesh.introduceAll(agent.mesh)
+    await (await import('../mesh/agent-mesh.ts')).AgentMesh.introduceAll(agent.mesh.plain)
   })
   const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
   const { refusalOf } = recipients(async (id) => {
