@@ -16,7 +16,8 @@ from typing import TYPE_CHECKING, Any
 
 from ._compression import Compressor
 from ._frames import Buffer
-from ._guard import Guard, GuardError
+from ._guard import Guard
+from ._guard_process import GuardError
 from ._pieces import SECONDS, printable
 from ._swarm_contact import is_passing
 from ._swarm_tasks import Evaluate, Measurement, Task, Train, read_task, write_update

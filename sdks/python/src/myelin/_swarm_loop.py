@@ -1,0 +1,93 @@
+"""Joins a coordinator, and does its tasks until the training ends."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from ._swarm_contact import Contact, is_passing, retry_seconds
+from ._swarm_worker import Worker
+from .errors import AgentGone, MyelinError
+
+if TYPE_CHECKING:
+    from .agent import Agent
+
+log = logging.getLogger("myelin")
+
+_WARNING_SECONDS = 30
+
+
+async def join(agent: Agent, token: str, patience: float) -> str:
+    """A worker that has joined before may be back first, as after a power cut. A new one fails at once."""
+    started, failures = time.monotonic(), 0
+    while True:
+        failures += 1
+        try:
+            return await _join_once(agent, token)
+        except MyelinError as error:
+            is_away = is_passing(error) and not isinstance(error, AgentGone)
+            if not is_away or time.monotonic() - started >= patience or not await _has_joined(agent):
+                raise
+            log.log(
+                logging.WARNING if failures == 1 else logging.INFO,
+                "waiting for the coordinator: %s",
+                error.code,
+            )
+        await asyncio.sleep(retry_seconds(failures))
+
+
+async def _has_joined(agent: Agent) -> bool:
+    try:
+        return any("coordinator" in peer["roles"] for peer in (await agent.call("trust-list"))["entries"])
+    except MyelinError:
+        return False
+
+
+async def _join_once(agent: Agent, token: str) -> str:
+    try:
+        return str((await agent.join(token, roles=["coordinator"]))["agent"])
+    except MyelinError as error:
+        if "SESSION_TOKEN_UNKNOWN" not in str(error):
+            raise
+        hint = (
+            "a token belongs to the first agent that uses it, so a worker that may start again needs "
+            "Agent(home=FOLDER), or --home for Flower; for a new token, start the training again"
+        )
+        raise MyelinError(error.code, f"{error.message}; {hint}", error.kind) from error
+
+
+async def serve(worker: Worker, on_verdict: Callable[[str], None], patience: float) -> None:
+    contact = Contact(worker.agent, worker.coordinator)
+    failures, away_since, is_warned = 0, 0.0, False
+    while True:
+        try:
+            await contact.register()
+            while True:
+                assignment, verdict = await contact.next_task(), None
+                if assignment is not None:
+                    with contact.while_busy():
+                        if (verdict := await worker.work_on(assignment)) is None:
+                            return
+                failures = 0
+                if verdict:
+                    on_verdict(verdict)
+        except AgentGone:
+            raise
+        except MyelinError as error:
+            if not is_passing(error):
+                raise
+            if contact.dismissal is not None and await worker.work_on(contact.dismissal) is None:
+                return
+            if failures == 0 or worker.advanced > away_since:
+                failures, away_since, is_warned = 0, time.monotonic(), False
+            away = time.monotonic() - away_since
+            if away >= patience:
+                message = f"the coordinator has been away for {patience:g} s: {error.message}"
+                raise MyelinError("LEARNING_SWARM_FAILED", message) from error
+            failures += 1
+            is_news, is_warned = away >= _WARNING_SECONDS and not is_warned, away >= _WARNING_SECONDS
+            log.log(logging.WARNING if is_news else logging.INFO, "the coordinator is away: %s", error)
+            await asyncio.sleep(retry_seconds(failures))
