@@ -156,7 +156,7 @@ export type {
 } from './own-model/model-events.ts'
 export { runModelWorker } from './own-model/model-work.ts'
 export type { ModelTask, ModelWorkerOptions } from './own-model/model-worker-options.ts'
-export type { WorkerDemands } from './own-model/update-guard.ts'
+export type { WorkerDemands } from './own-model/worker-demands.ts'
 export type { StageOptions, StageWeights } from './pipeline/dense-stage.ts'
 export { localStage } from './pipeline/local-stage.ts'
 export {

@@ -65,6 +65,9 @@ export const updateWeightRmsMax = 4
  */
 export const changeRange = 2
 
+/** Below this δ, the rounding of the accountant would matter. */
+export const deltaMin = 1e-12
+
 /** Each kind of use costs a Fourier transform. A ledger with more kinds counts by Rényi divergences alone. */
 export const lossKindsMax = 16
 /** The most uses with different noise or sampling in the account of a worker. */
@@ -95,6 +98,8 @@ export const modelPieceBytes = 4 * mib
 /** The most names of metrics that one worker adds to a training of your own model, and that all of them add. */
 export const workerMetricsMax = 64
 export const trainingMetricsMax = 256
+/** The figures of single workers that a checkpoint or a record keeps, in bytes of JSON. Those of older rounds give way. */
+export const siteFiguresBytesMax: number = 2 ** 20
 /** A metric beyond this does not count. So every mean and every difference of two is finite. */
 export const metricValueMax = 1e100
 

@@ -42,6 +42,25 @@ export class TaskAccount {
     return this.#ledger.uses
   }
 
+  /** Such as "2.50 of 8 is spent". */
+  get state(): string {
+    const { spent, budget } = this.#ledger
+    // Beyond the budget, the ledger does not follow what an owner has stated.
+    return `${spent > budget.epsilon ? 'all' : spent.toFixed(2)} of ${budget.epsilon} is spent`
+  }
+
+  /** What would be spent after these uses. It enters nothing. */
+  spentWith([first, ...others]: readonly PrivacyUse[]): number {
+    if (first === undefined) return this.spent
+    const trial = new PrivacyLedger(this.#ledger.budget)
+    trial.charge(first, ...others, ...this.uses)
+    return trial.spent
+  }
+
+  covers(uses: readonly PrivacyUse[]): boolean {
+    return this.spentWith(uses) <= this.#ledger.budget.epsilon
+  }
+
   /** Resolves when the use is stored. Throws `LEARNING_TASK_INVALID` if the worker should not do the task. */
   async spend(use: PrivacyUse | (() => PrivacyUse)): Promise<void> {
     const enter = () => this.#enter(typeof use === 'function' ? use() : use)
@@ -58,12 +77,8 @@ export class TaskAccount {
     const ledger = this.#ledger
     if (ledger.uses.length >= accountKindsMax)
       throw refusal(`the account of this worker is full: it has ${accountKindsMax} kinds of tasks`)
-    if (!ledger.spend(use).ok) {
-      // Beyond the budget, the ledger does not follow what an owner has stated.
-      const spent = ledger.spent > ledger.budget.epsilon ? 'all' : ledger.spent.toFixed(2)
-      const state = `${spent} of ${ledger.budget.epsilon} is spent`
-      throw refusal(`the task would exceed the budget of this worker: ${state}`)
-    }
+    if (!ledger.spend(use).ok)
+      throw refusal(`the task would exceed the budget of this worker: ${this.state}`)
     if (this.#store !== undefined) await saveUses(this.#store, ledger.uses)
   }
 

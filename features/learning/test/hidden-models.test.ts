@@ -54,7 +54,13 @@ function adding(step: number, examples = 1): Pick<ModelWorkerOptions, 'train' | 
   }
 }
 
-async function begin(t: TestContext, plan: ModelPlan, model = small, store: Store = memoryStore()) {
+async function begin(
+  t: TestContext,
+  plan: ModelPlan,
+  model = small,
+  store: Store = memoryStore(),
+  gatherMs = 600_000,
+) {
   const chief = await createAgent({ name: 'chief', listen: [`/memory/hidden-${randomUUID()}`] })
   const stop = new AbortController()
   const agents = [chief]
@@ -70,7 +76,7 @@ async function begin(t: TestContext, plan: ModelPlan, model = small, store: Stor
     model,
     plan,
     signal: stop.signal,
-    gatherMs: 600_000,
+    gatherMs,
     onEvent: (event) => void events.push(event),
   })
   // On a busy machine, a worker may miss the end.
@@ -163,7 +169,8 @@ test(
   'a value that does not fit is refused by name, and two workers give no sum',
   slow,
   async (t) => {
-    const { outcome, work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true })
+    const plan = { workers: 3, rounds: 1, isPrivate: true }
+    const { outcome, work } = await begin(t, plan, small, memoryStore(), 2_000)
     const told = await Promise.all([1, 2, 1e30].map((step) => work(adding(step))))
     assert.match(told[2]!, /the tensor "w" does not fit a masked sum/)
     await assert.rejects(outcome, /needs three workers: .*the tensor "w"/)

@@ -8,6 +8,7 @@ import { demand } from '../errors.ts'
 import { modelSmallBytesMax } from '../limits.ts'
 import { inTurns, type LongWork, type Turns } from '../secure-aggregation/long-work.ts'
 import { decodeSafetensors, safetensorsParts } from '../tensors/safetensors.ts'
+import { frozenKey, trainedPart } from './frozen.ts'
 import type { Tensors } from './model.ts'
 import {
   type ArithmeticData,
@@ -19,6 +20,8 @@ import {
 } from './model-arithmetic.ts'
 import type { ModelPlan } from './model-events.ts'
 
+type Metadata = Readonly<Record<string, string>>
+
 export class GlobalModel implements AsyncDisposable {
   /** Both change in place with each round. */
   file: Uint8Array
@@ -27,19 +30,28 @@ export class GlobalModel implements AsyncDisposable {
   version: ModelVersion = { hash: '', copies: [] }
   isClosed = false
   readonly #plan: ArithmeticData['plan']
+  readonly #metadata: Metadata
   #thread: WorkThread<ModelArithmetic> | undefined
   #here: ModelArithmetic | undefined
   #hashed: Sha256Prefix | undefined
 
   /** Copies the tensors. */
-  constructor(first: Tensors, { rule, strategy, privacy, ties, weightMax }: ModelPlan) {
-    this.#plan = { rule, strategy, privacy, ties, weightMax } as ArithmeticData['plan']
-    ;[this.file, this.tensors] = fileOf(first)
+  constructor(first: Tensors, plan: ModelPlan) {
+    const { rule, strategy, serverRate, privacy, ties, weightMax, frozen = [] } = plan
+    const needed = { rule, strategy, serverRate, privacy, ties, weightMax, frozen }
+    this.#plan = needed as ArithmeticData['plan']
+    this.#metadata = frozen.length === 0 ? {} : { [frozenKey]: JSON.stringify(frozen) }
+    ;[this.file, this.tensors] = fileOf(first, this.#metadata)
+  }
+
+  /** The tensors that are not frozen. */
+  get trained(): Tensors {
+    return trainedPart(this.tensors, new Set(this.#plan.frozen))
   }
 
   /** Call it once, before all else. `stored` replaces the first weights. */
   async open(stored: Tensors | undefined): Promise<void> {
-    if (stored !== undefined) [this.file, this.tensors] = fileOf(stored, this.file)
+    if (stored !== undefined) [this.file, this.tensors] = fileOf(stored, this.#metadata, this.file)
     const workerData = { file: this.file, plan: this.#plan }
     try {
       if (this.file.length > modelSmallBytesMax) {
@@ -75,7 +87,7 @@ export class GlobalModel implements AsyncDisposable {
   }
 
   /** Resolves to a copy of the file with these texts. */
-  encode(metadata: Readonly<Record<string, string>>): Promise<Uint8Array> {
+  encode(metadata: Metadata): Promise<Uint8Array> {
     return this.#run('encode', metadata)
   }
 
@@ -105,8 +117,8 @@ function* hashing(file: Uint8Array): LongWork<Sha256Prefix> {
 }
 
 /** Writes the tensors to new memory, or to `spare` if that has their size. */
-function fileOf(tensors: Tensors, spare?: Uint8Array): [Uint8Array, Tensors] {
-  const parts = safetensorsParts(Object.fromEntries(tensors))
+function fileOf(tensors: Tensors, metadata: Metadata, spare?: Uint8Array): [Uint8Array, Tensors] {
+  const parts = safetensorsParts(Object.fromEntries(tensors), metadata)
   const bytes = parts.reduce((sum, { length }) => sum + length, 0)
   const Memory = bytes > modelSmallBytesMax ? SharedArrayBuffer : ArrayBuffer
   const file = spare?.length === bytes ? spare : new Uint8Array(new Memory(bytes))

@@ -3,6 +3,7 @@
 // A task with `isMasked` is answered with `held`, and its result stays with the worker. The steps of one secure
 // aggregation follow as tasks of their own, each answered with `answer` or `declined`. A long answer travels in
 // pieces, so a sum has the same members for all of its values. A task with `updateClip` and `updateNoise` asks for noise.
+// With `exampleNoise` and the like, the worker's own function adds it in each step of DP-SGD.
 
 import { concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
 import type { Sha256Prefix } from '@myelin/crypto'
@@ -10,13 +11,11 @@ import type { TaskAssignment } from '@myelin/wire'
 import { trainingMetricsMax } from '../limits.ts'
 import type { TaskParameters } from '../rounds/events.ts'
 import { commonPart } from '../secure-aggregation/messages.ts'
-import type { ModelPlan } from './model-events.ts'
+import type { ModelPlan, ModelPrivacy } from './model-events.ts'
 
 /** A worker says this when it registers if it hides what a task asks it to. Older ones would send it as it is. */
 export const hidingVersion = 3
 export const hidingActions = { held: 'held', answer: 'answer', declined: 'declined' } as const
-/** The δ of every budget for your own model. */
-export const modelDelta = 1e-5
 /** The words of each number in a sum of metrics: steps of 2^-72, up to 3e35. */
 export const metricWidth = 6
 
@@ -36,8 +35,14 @@ export function parametersOf({ parameters, isPrivate, privacy }: ModelPlan): Tas
   return {
     ...parameters,
     ...(isPrivate === true && { isMasked: true }),
-    ...(privacy && { updateClip: privacy.clip, updateNoise: privacy.noise }),
+    ...(privacy && noiseParameters(privacy)),
   }
+}
+
+function noiseParameters({ clip, noise, examples }: ModelPrivacy): TaskParameters {
+  if (examples === undefined) return { updateClip: clip, updateNoise: noise }
+  const { rate: exampleRate, steps: exampleSteps, metricNoise } = examples
+  return { exampleClip: clip, exampleNoise: noise, exampleRate, exampleSteps, metricNoise }
 }
 
 /** What the task of each member of a sum must have in common with those of the others. `hashed` has taken the body. */

@@ -3,6 +3,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import { metricValueMax, trainingMetricsMax, workerMetricsMax } from '../limits.ts'
+import type { SiteFigures } from './model-events.ts'
 
 /** Averages the measurements of one round after the other. */
 export class MetricMeans {
@@ -10,6 +11,7 @@ export class MetricMeans {
   /** How many of the names each worker was the first to use. */
   readonly #added = new Map<AgentId, number>()
   readonly #sums = new Map<string, { readonly sum: number; readonly examples: number }>()
+  #sites = new Map<AgentId, Pick<SiteFigures, 'measured'>>()
 
   /** Counts a measurement by its `examples`. Returns the names that do not count, or undefined if it has no examples. */
   add(
@@ -29,13 +31,22 @@ export class MetricMeans {
         examples: before.examples + examples,
       })
     }
+    const usable = Object.entries(metrics).filter(([name]) => !unusable.includes(name))
+    if (usable.length > 0)
+      this.#sites.set(worker, { measured: { examples, metrics: Object.fromEntries(usable) } })
     return unusable
+  }
+
+  /** What each worker has measured in this round. */
+  get sites(): ReadonlyMap<AgentId, Pick<SiteFigures, 'measured'>> {
+    return this.#sites
   }
 
   /** Ends a round. */
   finish(): Record<string, number> {
     const means = [...this.#sums].map(([name, { sum, examples }]) => [name, sum / examples])
     this.#sums.clear()
+    this.#sites = new Map()
     return Object.fromEntries(means)
   }
 

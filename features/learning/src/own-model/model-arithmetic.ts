@@ -3,8 +3,10 @@
 
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import { decodeSafetensors, encodeSafetensors, type Tensor } from '../tensors/safetensors.ts'
+import { trainedPart } from './frozen.ts'
 import type { Tensors } from './model.ts'
 import { ModelAverage } from './model-average.ts'
+import { hidesWorkers } from './model-budget.ts'
 import type { ModelPlan } from './model-events.ts'
 import { withUsableVariances } from './model-statistics.ts'
 import { withTies } from './model-ties.ts'
@@ -19,7 +21,10 @@ const lostChangesMin = 16
 
 export interface ArithmeticData {
   readonly file: Uint8Array
-  readonly plan: Pick<ModelPlan, 'rule' | 'strategy' | 'privacy' | 'ties' | 'weightMax'>
+  readonly plan: Pick<
+    ModelPlan,
+    'rule' | 'strategy' | 'serverRate' | 'privacy' | 'ties' | 'weightMax' | 'frozen'
+  >
 }
 
 export interface CountedUpdate {
@@ -48,8 +53,11 @@ export type ModelArithmetic = {
 
 export function modelArithmetic({ file, plan }: ArithmeticData): ModelArithmetic {
   const read = decodeSafetensors(file)
-  const model: Tensors = read.ok ? read.value : new Map()
-  const optimiser = plan.strategy && new ServerOptimiser({ strategy: plan.strategy })
+  const all: Tensors = read.ok ? read.value : new Map()
+  const frozen = new Set(plan.frozen)
+  const model = trainedPart(all, frozen)
+  const { serverRate: rate, strategy = rate === undefined ? undefined : 'fedavg' } = plan
+  const optimiser = strategy && new ServerOptimiser({ strategy, ...(rate && { rate }) })
   const describe = () => ({ hash: hashOf(file), copies: copiesOf(file) })
   const isByValue = [undefined, 'median', 'trimmed-mean'].includes(plan.rule)
   return {
@@ -57,11 +65,11 @@ export function modelArithmetic({ file, plan }: ArithmeticData): ModelArithmetic
     check: (counted) => check(counted, model, plan),
     combine: ({ updates, base }) => {
       const readers = updates.map(({ update, examples }) => ({
-        read: readerOf(update, model) as PieceReader,
+        read: readerOf(update, model, frozen) as PieceReader,
         examples,
       }))
       const next =
-        isByValue && optimiser === undefined && plan.privacy === undefined
+        isByValue && optimiser === undefined && !hidesWorkers(plan.privacy)
           ? nextPieces(readers, model, plan)
           : nextTensors(readers, model, plan, optimiser)
       const changed = new Set<string>()
@@ -73,7 +81,7 @@ export function modelArithmetic({ file, plan }: ArithmeticData): ModelArithmetic
         changed.has(name) ? undefined : data.byteOffset - file.byteOffset
       return { ...describe(), changes: { base, copies: copiesOf(file, kept) } }
     },
-    encode: (metadata) => encodeSafetensors(Object.fromEntries(model), metadata),
+    encode: (metadata) => encodeSafetensors(Object.fromEntries(all), metadata),
   }
 }
 
@@ -81,7 +89,7 @@ type Readers = readonly { readonly read: PieceReader; readonly examples: number 
 type Replacement = readonly [name: string, before: Tensor, next: Tensor]
 
 function check({ update, examples }: CountedUpdate, model: Tensors, plan: ArithmeticData['plan']) {
-  const read = readerOf(update, model)
+  const read = readerOf(update, model, new Set(plan.frozen))
   if (typeof read !== 'function') return read
   let rounded: string | undefined
   // The mean of no rows is NaN, and such an update does not count anyway.
@@ -137,6 +145,7 @@ function nextTensors(
     average.add(new Map(whole), examples)
   }
   const mean = average.finish(optimiser)
-  const next = privacy ? withTies(withUsableVariances(mean, model), ties) : mean
+  const trained = ties.filter(([name = '']) => model.has(name))
+  const next = hidesWorkers(privacy) ? withTies(withUsableVariances(mean, model), trained) : mean
   return [...model].map(([name, before]) => [name, before, next.get(name)!])
 }

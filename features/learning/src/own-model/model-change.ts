@@ -61,22 +61,26 @@ export function clipChange(change: Float64Array, model: Tensors, clip: number): 
   return isUsable
 }
 
-/**
- * The result is rounded to a grid far coarser than the noise's own digits. Not every float can be drawn as noise, so
- * the last digits of a sum would tell which changes are possible (Mironov 2012).
- */
 export function addNoise(
   change: Float64Array,
   model: Tensors,
   deviation: number,
   normal: GaussianNoise,
 ): void {
-  const step = 2 ** (Math.floor(Math.log2(deviation)) - noiseBits)
+  const withNoise = noiseAdder(deviation, normal)
   for (const { tensor, part } of partsOf(change, model)) {
     if (!isFloat(tensor.type)) continue
-    for (let at = 0; at < part.length; at += 1)
-      part[at] = step * Math.round((part[at]! + deviation * normal.next()) / step)
+    for (let at = 0; at < part.length; at += 1) part[at] = withNoise(part[at]!)
   }
+}
+
+/**
+ * The result is rounded to a grid far coarser than the noise's own digits. Not every float can be drawn as noise, so
+ * the last digits of a sum would tell which values are possible (Mironov 2012).
+ */
+export function noiseAdder(deviation: number, normal: GaussianNoise): (value: number) => number {
+  const step = 2 ** (Math.floor(Math.log2(deviation)) - noiseBits)
+  return (value) => step * Math.round((value + deviation * normal.next()) / step)
 }
 
 /** The change times its examples, and then these. Overwrites `change`. Throws for a value that would wrap around. */

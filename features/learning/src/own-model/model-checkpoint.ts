@@ -31,7 +31,9 @@ export async function saveModel(
   model: GlobalModel,
   { rounds, members }: Progress,
 ): Promise<void> {
-  const workers = JSON.stringify(members.map(({ agent, tookMs }) => ({ agent, tookMs })))
+  const workers = JSON.stringify(
+    members.map(({ agent, name, tookMs }) => ({ agent, name, tookMs })),
+  )
   const metadata = { format: 'pt', [roundsKey]: JSON.stringify(rounds), [workersKey]: workers }
   if (store.putParts === undefined)
     return await store.put(modelCheckpointPath, await model.encode(metadata))

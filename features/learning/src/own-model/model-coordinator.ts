@@ -4,7 +4,7 @@
 
 import { err, ok, type Result, sleep, withDeadline } from '@myelin/base'
 import { checkOptions, demand, LearningError } from '../errors.ts'
-import { aggregationMembersMin } from '../limits.ts'
+import type { PrivacyUse } from '../privacy/ledger.ts'
 import { returnMs } from '../rounds/deadline.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
@@ -12,8 +12,8 @@ import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
 import { TaskAccount } from '../task-account.ts'
 import { GlobalModel } from './global-model.ts'
-import { modelDelta } from './hiding.ts'
 import { modelOf, type Tensors, tensorsOf } from './model.ts'
+import { budgetOf, coveredTasks, hidesWorkers, type TaskCounts, usesOf } from './model-budget.ts'
 import { loadModel, saveModel } from './model-checkpoint.ts'
 import type {
   ModelCoordinatorOptions,
@@ -22,17 +22,20 @@ import type {
   ModelRound,
 } from './model-events.ts'
 import { checkPlan, coordinatorRules } from './model-plan.ts'
-import type { ModelStep } from './model-step.ts'
-import { ModelSteps, type Trained } from './model-steps.ts'
+import { isBroken, type ModelStep } from './model-step.ts'
+import { type Aggregate, type Measured, ModelSteps, type Trained } from './model-steps.ts'
 import { ModelWorkers, type RoundInput } from './model-workers.ts'
+import { checkNoise } from './noise-check.ts'
+import { PlanCheck, workersMin } from './plan-check.ts'
 import { valueParameters } from './round-values.ts'
+import { sitesOf, withRecentSites } from './site-figures.ts'
+import { failure, type Reasons } from './worker-reasons.ts'
 
 const gatherMsDefault = 60_000
 /** The first worker may take so many times as long, since a person has to bring it a token. */
 const firstWorkerFactor = 60
 /** The answer to a refused worker needs a moment to leave. */
 const lastAnswerMs = 200
-const reasonsShownMax = 3
 /** How often a private round begins before the training gives up. */
 const attemptsMax = 3
 
@@ -54,6 +57,7 @@ export interface TrainingOptions extends Omit<ModelCoordinatorOptions, 'model'> 
   /** Ends the training for good when it aborts. Only the checkpoint then has the weights of the last finished round. */
   readonly end?: AbortSignal
   readonly onTurn?: OnTurn
+  readonly aggregate?: Aggregate
 }
 type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 
@@ -70,12 +74,13 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   readonly #options: TrainingOptions
   readonly #workers: ModelWorkers
   readonly #steps: ModelSteps
+  readonly #check: PlanCheck
   readonly #gatherMs: number
   readonly #traffic: ReturnType<typeof trafficMeter>
   readonly #model: GlobalModel
   #account: TaskAccount | undefined
   /** Why workers have given no update in the last attempt. */
-  #reasons: readonly string[] = []
+  #reasons: Reasons = []
   #rounds: readonly ModelRound[] = []
   #values: { readonly round: number; readonly values: TaskParameters } | undefined
   #hasLostChanges = false
@@ -87,8 +92,15 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     this.#traffic = trafficMeter(options.agent)
     this.#model = model
     const onEvent = this.#tell
-    this.#workers = new ModelWorkers({ ...options, gatherMs, onEvent }, model.file.length)
+    this.#workers = new ModelWorkers({ ...options, gatherMs, onEvent }, model)
     this.#steps = new ModelSteps(this.#workers, options)
+    this.#check = new PlanCheck(this.#workers, options.plan, this.#warn)
+  }
+
+  readonly #warn = (text: string): void => {
+    const { onEvent, logger } = this.#options
+    if (onEvent === undefined) logger.log('warn', 'training-warning', { text })
+    else onEvent({ kind: 'warning', text })
   }
 
   readonly #tell = (event: ModelEvent): void => {
@@ -129,7 +141,11 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   }
 
   async load(): Promise<boolean> {
-    const saved = await loadModel(this.#options.store, this.#model.tensors, this.#options.logger)
+    const { store, logger, plan } = this.#options
+    const saved = await loadModel(store, this.#model.tensors, logger)
+    const warning = checkNoise(plan, this.#model.tensors)
+    if (warning !== undefined) this.#warn(warning)
+    this.#check.skip(saved?.members ?? [])
     await this.#model.open(saved?.tensors)
     this.#rounds = saved?.rounds ?? []
     this.#workers.roster.restore(saved?.members ?? [])
@@ -142,13 +158,24 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     // The process may have ended before the last results were heard.
     for (const round of this.#rounds) await this.announce(round)
     if (plan.privacy !== undefined) {
-      const { epsilon, noise } = plan.privacy
-      this.#account = await TaskAccount.open({ epsilon, delta: modelDelta }, store)
+      const account = await TaskAccount.open(budgetOf(plan.privacy), store)
+      this.#account = account
       // The rounds of the checkpoint count even if the account is gone.
-      const steps = this.done() - this.#account.uses.reduce((sum, use) => sum + use.steps, 0)
-      if (steps > 0) await this.#account.spend({ rate: 1, steps, noise })
+      // Only the last measurement can have been left out for the budget.
+      for (const use of usesOf(plan.privacy, { rounds: this.done(), measurements: this.done() })) {
+        const isOther = ({ noise }: PrivacyUse) => plan.privacy?.examples && noise !== use.noise
+        const paid = account.uses.filter((one) => !isOther(one))
+        const steps = use.steps - paid.reduce((sum, one) => sum + one.steps, 0)
+        if (steps > 0) await account.spend({ ...use, steps })
+      }
+      const { rounds } = this.#tasksAhead(isResumed ? 0 : 1)
+      if (rounds > 0 && this.done() + rounds < plan.rounds)
+        this.#warn(
+          `the privacy budget covers only ${this.done() + rounds} of ${plan.rounds} rounds`,
+        )
     }
     if (this.done() < plan.rounds) await this.#gather(firstWorkerFactor, plan.workers)
+    if (!isResumed) await this.#check.run(0, () => this.#tasksAhead(1), true)
     this.#traffic()
     if (isResumed) return
     const first = await this.#measure(0)
@@ -156,17 +183,13 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     await this.announce(first)
   }
 
-  ready(): Promise<void> {
-    return this.#gather(1)
+  async ready(): Promise<void> {
+    await this.#gather(1)
+    await this.#check.run(this.done() + 1, () => this.#tasksAhead(0), false)
   }
 
   async pay(round: number): Promise<boolean> {
-    try {
-      await this.#account?.spend({ rate: 1, steps: 1, noise: this.#options.plan.privacy!.noise })
-      return true
-    } catch (error) {
-      if (!(error instanceof LearningError && error.code === 'LEARNING_TASK_INVALID')) throw error
-    }
+    if (await this.#spend({ rounds: 1 })) return true
     const mend = 'the privacy budget covers no round; use more noise or a larger epsilon'
     demand(round > 1, 'LEARNING_OPTION_INVALID', mend)
     this.#tell({ kind: 'budget-spent', round: round - 1, epsilon: this.#account!.spent })
@@ -179,7 +202,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
 
   async train({ round, keepPayment }: RoundAttempt): Promise<Result<ModelRound, string>> {
     const trained = await this.#steps.train(await this.#inputOf(round), keepPayment)
-    this.#reasons = [...trained.step.reasons.values()]
+    this.#reasons = trained.step.reasons
     return trained.fault === undefined
       ? ok(await this.#measure(round, trained))
       : err(trained.fault)
@@ -187,7 +210,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
 
   giveUp({ round, attempt }: RoundAttempt, fault: string): Error | undefined {
     if (this.#options.plan.isPrivate === true && attempt < attemptsMax) return undefined
-    return failure(`round ${round} ${fault}`, this.#reasons)
+    return failure(`round ${round} ${fault}`, this.#reasons, this.#workers.roster.members)
   }
 
   save(): Promise<void> {
@@ -223,13 +246,14 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   /** Waits for the workers, as long as further ones come. By default, the fewest of a round are enough. */
   async #gather(patience: number, wanted?: number): Promise<void> {
     const { roster } = this.#workers
-    const { isPrivate, quorum = 1, deadlineMs } = this.#options.plan
-    const least = Math.max(quorum, isPrivate === true ? aggregationMembersMin : 1)
+    const { quorum = 1, deadlineMs } = this.#options.plan
+    const least = workersMin(this.#options.plan)
     const workMs = Math.max(0, ...roster.members.map(({ tookMs }) => tookMs?.train ?? 0))
     const absences = () => roster.members.flatMap(({ absence }) => absence ?? [])
     const count = () => roster.present.length
-    const isOver = (workers: number) =>
-      workers < least && absences().length > 0 && absences().every(({ kind }) => kind === 'stopped')
+    const isFinal = () =>
+      absences().length > 0 && absences().every(({ kind }) => kind === 'stopped')
+    const isOver = (workers: number) => workers < least && (isFinal() || isBroken(roster, 'train'))
     const usualMs = returnMs('needed', workMs, patience * this.#gatherMs)
     const waitMs = wanted === undefined ? (deadlineMs ?? usualMs) : usualMs
     // After a restart, a worker that is not back yet may have hours of work.
@@ -243,19 +267,49 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
         ? `the quorum needs ${quorum} workers`
         : 'a private round needs three workers'
     const what = workers === 0 ? 'no worker is there' : lack
-    const reasons = absences().map(({ reason }) => reason)
-    throw failure(what, reasons)
+    const reasons = roster.members.flatMap(({ agent, absence }) =>
+      absence === undefined ? [] : [[agent, absence.reason] as const],
+    )
+    throw failure(what, reasons, roster.members)
+  }
+
+  /** What the budget covers of the rest of the plan. `before` is the number of measurements before the next round. */
+  #tasksAhead(before: number): TaskCounts {
+    const { privacy, rounds: all } = this.#options.plan
+    const rounds = all - this.done()
+    const tasks = { rounds, measurements: rounds + before }
+    if (privacy === undefined) return tasks
+    return coveredTasks(tasks, (some) => this.#account!.covers(usesOf(privacy, some)))
+  }
+
+  /** Resolves to false if the budget does not cover these tasks. */
+  async #spend(tasks: Partial<TaskCounts>): Promise<boolean> {
+    const { privacy } = this.#options.plan
+    try {
+      for (const use of privacy ? usesOf(privacy, tasks) : []) await this.#account!.spend(use)
+      return true
+    } catch (error) {
+      if (error instanceof LearningError && error.code === 'LEARNING_TASK_INVALID') return false
+      throw error
+    }
+  }
+
+  /** Where whole workers are hidden, a measurement would have no noise. */
+  async #measured(input: RoundInput): Promise<Measured> {
+    const { privacy } = this.#options.plan
+    if (hidesWorkers(privacy) || !(await this.#spend({ measurements: 1 }))) return { metrics: {} }
+    return await this.#steps.measure(input)
   }
 
   /** Has the weights measured. Round 0 has not trained. */
-  async #measure(round: number, { step: trained, loss }: Partial<Trained> = {}) {
-    const lack = ({ counted, partial }: ModelStep) =>
-      Math.max(
-        0,
-        this.#workers.roster.size - [...counted].filter((one) => !partial.has(one)).length,
-      )
-    const updates = trained === undefined ? 0 : lack(trained)
-    const { step: measured, metrics } = await this.#steps.measure(await this.#inputOf(round))
+  async #measure(round: number, { step: trained, loss, sites: ofUpdates }: Partial<Trained> = {}) {
+    const { roster } = this.#workers
+    const lack = ({ counted, partial }: ModelStep, wanted = roster.size) =>
+      Math.max(0, wanted - [...counted].filter((one) => !partial.has(one)).length)
+    const updates = trained === undefined ? 0 : lack(trained, this.#options.plan.sample)
+    const found = await this.#measured(await this.#inputOf(round))
+    const { step: measured, metrics } = found
+    const sites = sitesOf(roster.members, ofUpdates, found.sites)
     const reasons = Object.fromEntries([...(measured?.reasons ?? []), ...(trained?.reasons ?? [])])
     const missing = { updates, measurements: measured === undefined ? 0 : lack(measured), reasons }
     const result: ModelRound = {
@@ -266,14 +320,9 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
       ...this.#traffic(),
       ...(missing.updates + missing.measurements > 0 && { missing }),
       ...this.spent(),
+      ...(sites.length > 0 && { sites }),
     }
-    this.#rounds = [...this.#rounds, result]
+    this.#rounds = withRecentSites([...this.#rounds, result])
     return result
   }
-}
-
-function failure(what: string, reasons: readonly string[]): LearningError {
-  const shown = [...new Set(reasons)].slice(0, reasonsShownMax).map((one) => `a worker ${one}`)
-  const why = shown.join('; ') || 'start the workers, and then the training again'
-  return new LearningError('LEARNING_SWARM_FAILED', `${what}: ${why}`)
 }

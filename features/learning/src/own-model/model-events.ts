@@ -33,20 +33,59 @@ export interface ModelPlan {
   readonly weightMax?: number
   /** Whether the coordinator learns only sums over three workers or more. It excludes `rule` and both bounds. */
   readonly isPrivate?: boolean
-  /** With a budget, all workers weigh the same, integers stay as they are, and nothing is measured. */
+  /** With a budget for whole workers, all weigh the same, integers stay as they are, and nothing is measured. */
   readonly privacy?: ModelPrivacy
   /** Lists of names that are one weight. They get their mean after each round with `privacy`, whose noise would part them. */
   readonly ties?: readonly (readonly string[])[]
+  /** The names of tensors that stay as they are. No update has them, and they get no noise. */
+  readonly frozen?: readonly string[]
+  /** How many of the workers train in each round. By default all do. All of them evaluate. */
+  readonly sample?: number
+  /** The learning rate of the coordinator. The default is that of the strategy, or 1. */
+  readonly serverRate?: number
+  /** Refuses a plan whose noise is larger than so many times the first weights. Without it, above 1 is a warning. */
+  readonly noiseRatioMax?: number
+  /** Whether the training is refused before round 1 if any worker objects to it. */
+  readonly needsAll?: boolean
 }
 
-/** (ε, 1e-5)-differential privacy for all data of a worker. */
+/** (ε, δ)-differential privacy for all data of a worker, or with `examples` for each example. */
 export interface ModelPrivacy {
   /** The budget of the whole training. */
   readonly epsilon: number
-  /** The norm at which a worker cuts its change off. */
+  /** The default is 1e-5. */
+  readonly delta?: number
+  /** The norm at which a worker cuts its change off, or with `examples` the gradient of each one. */
   readonly clip: number
   /** The standard deviation of the noise, divided by twice `clip`. `noiseFor` gives the least, with a `rate` of 1. */
   readonly noise: number
+  /** Lets the workers train with DP-SGD, which those in Python can. `noise` is then divided by `clip` alone. */
+  readonly examples?: {
+    /** The chance of each example to be in a step. */
+    readonly rate: number
+    /** The steps of one round. */
+    readonly steps: number
+    /** The deviation of the noise on the sums of a measurement, divided by what one example can change. */
+    readonly metricNoise: number
+  }
+}
+
+/** What one worker has reported in a round. */
+export interface SiteFigures {
+  readonly agent: AgentId
+  /** What it calls itself. */
+  readonly name: string
+  /** What came with its update, if it has given one. */
+  readonly trained?: {
+    readonly examples: number
+    readonly loss?: number
+    readonly metrics: Readonly<Record<string, number>>
+  }
+  /** What it has measured with the new weights, if it has. */
+  readonly measured?: {
+    readonly examples: number
+    readonly metrics: Readonly<Record<string, number>>
+  }
 }
 
 /** What a round lacks. */
@@ -76,12 +115,16 @@ export interface ModelRound {
   readonly missing?: RoundGaps
   /** What has been spent of the budget, if there is one. */
   readonly epsilon?: number
+  /** The figures of each worker, unless the training is private. A checkpoint keeps those of the latest rounds. */
+  readonly sites?: readonly SiteFigures[]
 }
 
 /** What the coordinator reports to `onEvent`. */
 export type ModelEvent =
   | Exclude<SwarmEvent, { readonly kind: 'round-finished' }>
   | ({ readonly kind: 'model-measured' } & ModelRound)
+  /** Something about the plan or a worker that the user should know at once. */
+  | { readonly kind: 'warning'; readonly text: string }
   /** A round still waits for this worker. */
   | { readonly kind: 'worker-silent'; readonly worker: AgentId; readonly seconds: number }
   /** So much of a file has gone down to a worker, or come up from it. Short transfers are not reported. */

@@ -2,7 +2,9 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import { demand } from '../errors.ts'
+import { aggregationMembersMin } from '../limits.ts'
 import { demandDefences } from '../rounds/defences.ts'
+import { checkFrozen } from './frozen.ts'
 import type { Tensors } from './model.ts'
 import { bitsOf, modelCompressions } from './model-compression.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
@@ -29,10 +31,19 @@ export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): voi
   const check = (isRight: boolean, mend: string) => demand(isRight, 'LEARNING_OPTION_INVALID', mend)
   demandDefences('model', plan, random)
   checkTies(ties, model)
+  checkFrozen(plan.frozen ?? [], ties, model)
   const isQuorum =
     quorum === undefined || (Number.isInteger(quorum) && quorum >= 1 && quorum <= workers)
   check(isQuorum, `the quorum must be a whole number from 1 to the ${workers} workers`)
   check(deadlineMs === undefined || deadlineMs > 0, 'the deadline must be above 0')
+  const { sample, serverRate = 1, noiseRatioMax = 1 } = plan
+  const least = Math.max(quorum ?? 1, isPrivate ? aggregationMembersMin : 1)
+  check(
+    sample === undefined || (Number.isInteger(sample) && sample >= least && sample <= workers),
+    `the workers of a round must be a whole number from ${least} to ${workers}`,
+  )
+  check(serverRate > 0 && Number.isFinite(serverRate), 'the server rate must be above 0')
+  check(noiseRatioMax > 0, 'the bound on the noise must be above 0')
   if (compression === undefined) return
   const names = Object.keys(modelCompressions).join(', ')
   check(bitsOf(compression) !== undefined, `your own model can be compressed with ${names}`)

@@ -16,7 +16,7 @@ const namesLengthMax = 200
 /** The user hears of a silent worker after this time at the latest, and again whenever the silence has doubled. */
 const silentMsMax = 300_000
 
-export type StepKind = 'train' | 'evaluate'
+export type StepKind = 'plan' | 'train' | 'evaluate'
 
 export interface ModelStepParts {
   readonly coordinator: Coordinator
@@ -27,6 +27,8 @@ export interface ModelStepParts {
   readonly task: WholeTask & { readonly kind: StepKind }
   /** How a worker gets the weights: in the body, or by parameters that name them. */
   readonly weightsFor: (worker: AgentId) => Pick<WholeTask, 'body' | 'parameters'>
+  /** The workers that get the task, if not all. */
+  readonly only?: readonly Member[] | undefined
   /** Until so many results are there, no worker is late. */
   readonly quorum: number
   readonly deadlineMs: number | undefined
@@ -46,6 +48,13 @@ interface Turn {
   /** After how long its silence is told next. */
   silentMs: number
   isOver: boolean
+}
+
+/** If all workers have failed at their first task of a kind, the fault is in their program, and no wait helps. */
+export function isBroken({ members }: Roster, kind: StepKind): boolean {
+  const hasNeverWorked = ({ absence, tookMs }: Member) =>
+    absence?.kind === 'stopped' || (absence?.kind === 'failed' && tookMs?.[kind] === undefined)
+  return members.length > 0 && members.every(hasNeverWorked)
 }
 
 export class ModelStep {
@@ -77,7 +86,7 @@ export class ModelStep {
 
   /** Gives a worker its task, also one that comes while the step is in progress. */
   include(member: Member): void {
-    if (this.#turns.has(member.agent)) return
+    if (this.#turns.has(member.agent) || !this.#concerns(member)) return
     const { coordinator, roster, clock, task, weightsFor } = this.#parts
     const { kind, round } = task
     const taskId = `round-${round}-${kind}-${this.#turns.size + 1}`
@@ -155,8 +164,12 @@ export class ModelStep {
       await withDeadline(coordinator.settled(), options).catch(() => signal.throwIfAborted())
       for (const turn of this.#turns.values()) if (!turn.isOver) this.#look(turn)
     }
-    for (const { agent, absence } of roster.members)
+    for (const { agent, absence } of roster.members.filter((member) => this.#concerns(member)))
       if (absence !== undefined && !this.#turns.has(agent)) this.reasons.set(agent, absence.reason)
+  }
+
+  #concerns(member: Member): boolean {
+    return this.#parts.only?.includes(member) ?? true
   }
 
   #look(turn: Turn): void {
@@ -165,7 +178,8 @@ export class ModelStep {
     const nowMs = clock.monotonicMs()
     const isOverdue = givenMs !== undefined && nowMs - this.#startedMs >= givenMs
     if (member.absence !== undefined) {
-      if (isOverdue || this.#isGone(turn, nowMs)) this.end(member.agent, member.absence.reason)
+      const isOver = isOverdue || isBroken(this.#parts.roster, this.#parts.task.kind)
+      if (isOver || this.#isGone(turn, nowMs)) this.end(member.agent, member.absence.reason)
       return
     }
     turn.seenMs = nowMs

@@ -1,6 +1,7 @@
 // The two steps of a round, in plain sight or as masked sums.
 
 import type { AgentId } from '@myelin/identity'
+import { LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import { inTurns } from '../secure-aggregation/long-work.ts'
@@ -8,20 +9,39 @@ import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf, theTensor } from './model.ts'
+import { hidesWorkers } from './model-budget.ts'
 import { examplesOfSum, withSum } from './model-change.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import type { ModelWorkers, RoundInput } from './model-workers.ts'
-import { RoundUpdates } from './round-updates.ts'
+import { RoundUpdates, type WorkerUpdate } from './round-updates.ts'
+import type { Figures } from './site-figures.ts'
 import { UnnamedFiles } from './transfer/unnamed-file.ts'
 
-type StepsOptions = Pick<ModelCoordinatorOptions, 'plan' | 'folder' | 'clock' | 'signal'>
+type StepsOptions = Pick<ModelCoordinatorOptions, 'plan' | 'folder' | 'clock' | 'signal'> & {
+  readonly aggregate?: Aggregate
+}
+
+/** Makes the next weights in place of the mean. `updates` are good until it resolves. */
+export type Aggregate = (
+  input: Pick<RoundInput, 'round' | 'model'>,
+  updates: readonly (WorkerUpdate & { readonly name?: string | undefined })[],
+) => Promise<Uint8Array>
+
+type Sites = ReadonlyMap<AgentId, Figures>
 
 export interface Trained {
   readonly step: ModelStep
   /** Why the model has stayed as it was. It completes "round 3 …". */
   readonly fault?: string
   readonly loss?: number | undefined
+  readonly sites?: Sites
+}
+
+export interface Measured {
+  readonly step?: ModelStep
+  readonly metrics: Readonly<Record<string, number>>
+  readonly sites?: Sites
 }
 
 export class ModelSteps implements AsyncDisposable {
@@ -45,20 +65,36 @@ export class ModelSteps implements AsyncDisposable {
     const step = await this.#workers.step(input, updates)
     const fault = step.counted.size === 0 ? 'gave no usable update' : this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
-    await input.model.combine(updates.counted)
-    return { step, loss: updates.loss }
+    await this.#combine(input, updates.counted)
+    const isSilent = hidesWorkers(this.#plan.privacy)
+    return { step, loss: updates.loss, ...(!isSilent && { sites: updates.sites }) }
   }
 
-  /** With a budget there is no step, since a measurement would have no noise. */
-  async measure(input: RoundInput) {
-    if (this.#plan.privacy !== undefined) return { step: undefined, metrics: {} }
+  async measure(input: RoundInput): Promise<Measured> {
     if (this.#plan.isPrivate === true) return await this.#measureMasked(input)
     const step = await this.#workers.step(input, this.#means)
-    return { step, metrics: this.#means.finish() }
+    return { step, sites: this.#means.sites, metrics: this.#means.finish() }
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#disk[Symbol.asyncDispose]()
+  }
+
+  async #combine(input: RoundInput, updates: readonly WorkerUpdate[], memory?: ArrayBuffer) {
+    const { aggregate } = this.#options
+    if (aggregate === undefined) return await input.model.combine(updates, memory)
+    const { roster } = this.#workers
+    const named = updates.map((one) => ({
+      ...one,
+      name: one.worker && roster.find(one.worker)?.name,
+    }))
+    const own = { update: await aggregate(input, named), examples: 1 }
+    const verdict = await input.model.check(own)
+    if ('reason' in verdict) {
+      const message = `the aggregation of round ${input.round} gave no usable weights: ${verdict.detail}`
+      throw new LearningError('LEARNING_WEIGHTS_INVALID', message)
+    }
+    await input.model.combine([own])
   }
 
   #lackOf({ counted: { size } }: ModelStep): string | undefined {
@@ -67,7 +103,7 @@ export class ModelSteps implements AsyncDisposable {
   }
 
   async #trainMasked(input: RoundInput, keepPayment: () => void): Promise<Trained> {
-    const model = input.model.tensors
+    const model = input.model.trained
     const step = await this.#workers.step(input, new HeldResults('train'))
     const tooFew = { step, fault: 'has too few updates for a masked sum' }
     const lack = step.counted.size < aggregationMembersMin ? tooFew.fault : this.#lackOf(step)
@@ -75,26 +111,25 @@ export class ModelSteps implements AsyncDisposable {
       keepPayment()
       return { step, fault: lack }
     }
-    const { privacy: budget } = this.#plan
+    const isNoisy = hidesWorkers(this.#plan.privacy)
     const weights = countOf(model)
     const sum = await this.#workers.sum(input.model, step, weights + 1, changeWidth(weights))
     const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
     const examples = examplesOfSum(sum.value, model)
-    const most = budget === undefined ? Number.MAX_SAFE_INTEGER : step.counted.size
+    const most = isNoisy ? step.counted.size : Number.MAX_SAFE_INTEGER
     if (!(Number.isInteger(examples) && examples >= step.counted.size && examples <= most))
       return spoiled('its number of examples is impossible')
     const { tensors, beyond } = await inTurns(withSum(model, sum.value), this.#options)
     // Only noise can carry an honest mean beyond the range of its type.
-    if (beyond !== undefined && budget === undefined)
-      return spoiled(`${theTensor(beyond)} is beyond its type`)
+    if (beyond !== undefined && !isNoisy) return spoiled(`${theTensor(beyond)} is beyond its type`)
     const fault = this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
-    await input.model.combine([{ update: tensors, examples: 1 }], sum.value.buffer as ArrayBuffer)
+    await this.#combine(input, [{ update: tensors, examples }], sum.value.buffer as ArrayBuffer)
     return { step }
   }
 
-  async #measureMasked(input: RoundInput) {
+  async #measureMasked(input: RoundInput): Promise<Measured> {
     const held = new HeldResults('evaluate')
     const step = await this.#workers.step(input, held)
     const { names } = held

@@ -5,14 +5,18 @@ import { emptyBytes, utf8Decode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate, TaskAssignment } from '@myelin/wire'
 import { LearningError } from '../errors.ts'
+import { workerMetricsMax } from '../limits.ts'
 import { identityOf, KeptResults } from '../rounds/kept-results.ts'
 import { stepOf } from '../secure-aggregation/member-steps.ts'
+import { refusal } from '../task-account.ts'
 import { encodeSafetensors } from '../tensors/safetensors.ts'
+import { frozenIn, trainedPart } from './frozen.ts'
 import { modelOf, type Tensors, tensorsFromFile, tensorsOf } from './model.ts'
 import { bitsOf, ChangeCompressor, compressionKey } from './model-compression.ts'
 import { ownUpdate } from './model-update.ts'
 import type { ModelTask, ModelWorkerOptions } from './model-worker-options.ts'
 import { valuesIn } from './round-values.ts'
+import { trainPrefix } from './site-figures.ts'
 import { ModelLine, type Outgoing, refusedUpdate, shown } from './transfer/model-line.ts'
 import type { Release, UpdateGuard } from './update-guard.ts'
 
@@ -20,6 +24,7 @@ const progressMsMin = 1_000
 /** The guard holds one result for a masked sum, whatever its kind. */
 const heldSlot = 'held'
 
+type Metrics = Readonly<Record<string, number>>
 type Send = (to: AgentId, task: TaskAssignment) => Promise<void>
 
 export class ModelTasks {
@@ -40,6 +45,13 @@ export class ModelTasks {
     const { kind, taskId, parameters } = task
     if (kind === 'failed')
       throw new LearningError('LEARNING_SWARM_FAILED', shown(utf8Decode(task.body) ?? ''))
+    if (parameters.exampleNoise !== undefined)
+      throw refusal('this training hides each example with Opacus, which needs a worker in Python')
+    if (kind === 'plan') {
+      const { rounds, reason: detail } = await this.#guard.plan(parameters)
+      const answer = { metrics: { rounds }, ...(detail && { detail }) }
+      return await this.#tell(to, { state: 'done', taskId, ...answer })
+    }
     // Weights in pieces have no name, so only they themselves tell whether the task is known.
     const isNamed = parameters.modelBytes === undefined || parameters.modelHash !== undefined
     const pieces = isNamed ? task.body : await this.#line.fetch(to, task)
@@ -81,10 +93,10 @@ export class ModelTasks {
     const [values, progress] = [valuesIn(parameters), this.#reporter(to, taskId)]
     const task = { round, parameters, values, progress, model: modelOf(read.value) }
     if (kind === 'evaluate') return await this.#measure(task, isGuarded)
-    const { model, examples, loss } = await this.#options.train(task)
-    const trained = tensorsOf(model)
+    const { model, examples, loss, metrics = {} } = await this.#options.train(task)
+    const trained = trainedPart(tensorsOf(model), frozenIn(body))
     if (isGuarded) return this.#sender(await this.#guard.update(fileOf(trained), examples))
-    const known = Number.isFinite(loss) && { loss: loss! }
+    const known = { ...(Number.isFinite(loss) && { loss: loss! }), metrics }
     const bits = bitsOf(parameters.compression)
     if (bits === undefined) return this.#updater(fileOf(trained), { examples, ...known })
     const { tensors, confirm } = this.#compressor.compress(trained, read.value, bits)
@@ -95,7 +107,7 @@ export class ModelTasks {
   async #measure(task: ModelTask, isGuarded: boolean): Promise<Send> {
     const { evaluate } = this.#options
     const { metrics, examples } = (await evaluate?.(task)) ?? { metrics: {}, examples: 1 }
-    if (isGuarded) return this.#sender(this.#guard.measure(metrics, examples))
+    if (isGuarded) return this.#sender(await this.#guard.measure(metrics, examples))
     const finite = Object.entries({ ...metrics, examples }).filter(([, one]) =>
       Number.isFinite(one),
     )
@@ -119,11 +131,17 @@ export class ModelTasks {
 
   #updater(
     file: Uint8Array,
-    facts: { examples: number; loss?: number },
+    { metrics = {}, ...facts }: { examples: number; loss?: number; metrics?: Metrics },
     confirm?: () => void,
   ): Send {
     const outgoing = this.#line.prepare(file, true)
+    const figures = Object.entries(metrics)
+      .filter(([, value]) => Number.isFinite(value))
+      .slice(0, workerMetricsMax)
+      .map(([name, value]) => [trainPrefix + name, value])
     return async (to, { taskId, round }) => {
+      if (figures.length > 0)
+        await this.#tell(to, { state: 'busy', taskId, metrics: Object.fromEntries(figures) })
       const data = await this.#line.sendAhead(to, taskId, outgoing)
       if (data === undefined) return
       const update = { ...ownUpdate, ...facts, taskId, round, shapes: [], data }

@@ -37,7 +37,7 @@ export function readUpdate(
   if (refusal !== undefined) return refusal
   const read = decodeSafetensors(data)
   if (!read.ok) return unreadable(read.fault)
-  const difference = differenceOf(read.value, model)
+  const difference = differenceOf(read.value, model, new Set(plan.frozen))
   if (difference !== undefined) return { reason: 'model_tensors_differ', detail: difference }
   // The mean of no rows is NaN, and such an update does not count anyway.
   if (head.examples === 0) return { tensors: read.value }

@@ -8,8 +8,8 @@ import { farewellKind } from '../rounds/farewell.ts'
 import { hidingVersion } from './hiding.ts'
 import { ModelTasks } from './model-tasks.ts'
 import type { ModelWorkerOptions } from './model-worker-options.ts'
-import { UpdateGuard } from './update-guard.ts'
-import { startIdBytes, streamVersion } from './worker-versions.ts'
+import { type GuardParts, UpdateGuard } from './update-guard.ts'
+import { planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
 
 const patienceMsDefault = 3_600_000
 const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIMESTAMP))/
@@ -19,6 +19,7 @@ const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
   isPrivate: guarantee(is.flag),
   fellows: guarantee(is.list),
   epsilon: guarantee(is.number),
+  delta: guarantee(is.number),
   agent: is.object,
   coordinator: is.text,
   signer: is.object,
@@ -39,7 +40,8 @@ const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
  */
 export async function runModelWorker(options: ModelWorkerOptions): Promise<void> {
   checkOptions('runModelWorker', options, modelWorkerRules)
-  const onNote = (note: string) => options.logger.log('warn', 'update-unusable', { note })
+  const onNote: GuardParts['onNote'] = (note, event = 'update-unusable') =>
+    options.logger.log('warn', event, { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
   const over = new AbortController()
   let failure: { readonly error: unknown } | undefined
@@ -50,10 +52,11 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
   const tasks = new ModelTasks(options, guard)
   const { agent, random, patienceMs = patienceMsDefault } = options
   const start = random.fill(new Uint8Array(startIdBytes))
+  const version = agent.stream === undefined ? hidingVersion : streamVersion
   await workLoop({
     ...options,
     signal: AbortSignal.any([options.signal, over.signal]),
-    metadata: Uint8Array.of(agent.stream === undefined ? hidingVersion : streamVersion, ...start),
+    metadata: Uint8Array.of(version, ...start, planRevision),
     onAway: (awayMs) => {
       const message = `the coordinator has been away for ${patienceMs / 1000} s`
       if (awayMs >= patienceMs) giveUp(new LearningError('LEARNING_SWARM_FAILED', message))
@@ -66,8 +69,14 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
         if (isPassing(error)) throw error
         // The text of another error stays here, since it may quote the data.
         const isOurs = error instanceof LearningError && toldCodes.includes(error.code)
-        const detail = isOurs ? error.message.slice(0, 200) : undefined
-        const status = { state: 'failed', taskId: task.taskId, ...(detail && { detail }) } as const
+        const detail = isOurs ? error.message.slice(0, 400) : undefined
+        const isRefusal = isOurs && error.code === 'LEARNING_TASK_INVALID'
+        const status = {
+          state: 'failed',
+          taskId: task.taskId,
+          ...(detail && { detail }),
+          ...(isRefusal && { metrics: { isRefusal: 1 } }),
+        } as const
         await agent.send(coordinator, 'status-update', status).catch(() => {})
         giveUp(error)
       }

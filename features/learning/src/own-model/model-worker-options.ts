@@ -5,7 +5,7 @@ import type { Agent, PeerTarget, WorkerAgent } from '@myelin/fabric'
 import type { TaskParameters } from '../rounds/events.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import type { Model } from './model.ts'
-import type { WorkerDemands } from './update-guard.ts'
+import type { WorkerDemands } from './worker-demands.ts'
 
 /** What a worker is asked to train or to measure. */
 export interface ModelTask {
@@ -35,10 +35,13 @@ export interface ModelWorkerOptions extends WorkerDemands {
   readonly signal: AbortSignal
   /** How long the coordinator may be away while the worker waits for it, in ms. The default is an hour. */
   readonly patienceMs?: number
-  /** Returns the trained weights, and the number of examples, which is their weight in the mean, and maybe the loss. */
-  readonly train: (
-    task: ModelTask,
-  ) => Eventual<{ readonly model: Model; readonly examples: number; readonly loss?: number }>
+  /** Returns the trained weights, and the number of examples, which is their weight in the mean, and maybe figures. */
+  readonly train: (task: ModelTask) => Eventual<{
+    readonly model: Model
+    readonly examples: number
+    readonly loss?: number
+    readonly metrics?: Readonly<Record<string, number>>
+  }>
   /** Measures the weights on held-out data. */
   readonly evaluate?: (task: ModelTask) => Eventual<{
     readonly metrics: Readonly<Record<string, number>>

@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate } from '@myelin/wire'
 import { taskStartsMax } from '../limits.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
-import { Roster, updateAnswer } from '../rounds/roster.ts'
+import { type Member, Roster, updateAnswer } from '../rounds/roster.ts'
 import type { GlobalModel } from './global-model.ts'
 import { digestOf, hidingActions, parametersOf } from './hiding.ts'
 import { HeldResults, MaskedSum } from './masked-sum.ts'
@@ -16,10 +16,12 @@ import { ModelStep, type StepKind } from './model-step.ts'
 import { ModelTransfers } from './model-transfers.ts'
 import type { UpdateRefusal } from './model-update.ts'
 import { RoundUpdates } from './round-updates.ts'
-import { type Results, StepResults } from './step-results.ts'
-import { objectionTo, TaskStarts, weightsFor } from './worker-versions.ts'
+import { sampleOf } from './sampling.ts'
+import { PlanAnswers, type Results, StepResults, shownDetail } from './step-results.ts'
+import { reasonsText } from './worker-reasons.ts'
+import { knowsPlans, objectionTo, TaskStarts, weightsFor } from './worker-versions.ts'
 
-const detailLengthMax = 200
+const nameLengthMax = 64
 
 type WorkersOptions = Omit<ModelCoordinatorOptions, 'model'> & {
   readonly gatherMs: number
@@ -36,6 +38,7 @@ export interface RoundInput {
 
 export class ModelWorkers implements AsyncDisposable {
   readonly #options: WorkersOptions
+  readonly #model: GlobalModel
   readonly #resources = new DisposableStack()
   readonly #transfers: ModelTransfers
   /** What each member has said when it registered last. */
@@ -48,8 +51,10 @@ export class ModelWorkers implements AsyncDisposable {
   readonly coordinator: Coordinator
   readonly roster: Roster
 
-  constructor(options: WorkersOptions, fileBytes: number) {
+  constructor(options: WorkersOptions, model: GlobalModel) {
     const { agent, clock, logger, plan, onEvent } = options
+    const fileBytes = model.file.length
+    this.#model = model
     this.#options = options
     this.roster = new Roster(plan.workers)
     this.coordinator = this.#resources.use(
@@ -85,7 +90,28 @@ export class ModelWorkers implements AsyncDisposable {
   }
 
   /** Lets each worker train the model or measure it, according to what takes the results. */
-  async step({ round, model, values }: RoundInput, results: Results): Promise<ModelStep> {
+  step(input: RoundInput, results: Results): Promise<ModelStep> {
+    const isTraining = kindOf(results) === 'train'
+    const only = isTraining ? sampleOf(this.roster, this.#options.plan, input.round) : undefined
+    return this.#run(input, results, only)
+  }
+
+  /** Sends the terms of the plan, without weights, to those of these workers that know such a task. */
+  ask(
+    members: readonly Member[],
+    round: number,
+    values: TaskParameters,
+    answers: PlanAnswers,
+  ): Promise<ModelStep> {
+    const only = members.filter(({ agent }) => knowsPlans(this.#metadataOf(agent)))
+    return this.#run({ round, model: this.#model, values }, answers, only)
+  }
+
+  async #run(
+    { round, model, values }: RoundInput,
+    results: Results,
+    only: readonly Member[] | undefined,
+  ): Promise<ModelStep> {
     const { coordinator, roster } = this
     const { clock, signal, gatherMs, plan, onEvent, onTurn } = this.#options
     const { compression, quorum = 1, deadlineMs } = plan
@@ -98,9 +124,13 @@ export class ModelWorkers implements AsyncDisposable {
       signal,
       gatherMs,
       deadlineMs,
+      only,
       quorum: kind === 'train' ? quorum : 1,
       task: { kind, round, parameters, body: model.file },
-      weightsFor: (worker) => weightsFor(this.#metadataOf(worker), model),
+      weightsFor: (worker) =>
+        kind === 'plan'
+          ? { body: emptyBytes, parameters: {} }
+          : weightsFor(this.#metadataOf(worker), model),
       onTurn,
       onSilence: (worker, seconds) => onEvent({ kind: 'worker-silent', worker, seconds }),
     })
@@ -176,6 +206,8 @@ export class ModelWorkers implements AsyncDisposable {
   #welcome(worker: AgentId): void {
     const { coordinator, roster } = this
     const member = roster.admit({ agent: worker }, ({ agent }) => !coordinator.has(agent))
+    const name = this.#options.agent.peers().find(({ agent }) => agent === worker)?.name
+    member.name = name?.slice(0, nameLengthMax).replace(/\p{C}/gu, ' ') ?? member.name
     const said = coordinator.workers.find(({ agent }) => agent === worker)?.metadata
     if (said !== undefined) this.#metadata.set(member, said)
     // A new agent may have the data of one that has already sent an update in this round.
@@ -189,7 +221,7 @@ export class ModelWorkers implements AsyncDisposable {
   /** A round with noise and no mask is paid once, and a second start of a task would have new noise. */
   #mayStart(worker: AgentId): boolean {
     const step = this.#open?.step
-    if (step === undefined) return true
+    if (step === undefined || step.task.kind === 'plan') return true
     const { privacy, isPrivate } = this.#options.plan
     const isCostly = privacy !== undefined && isPrivate !== true
     const starts = this.#starts.count(worker, this.#metadataOf(worker))
@@ -218,8 +250,9 @@ export class ModelWorkers implements AsyncDisposable {
     // After a restart, a worker may be busy with a task that this coordinator has not given out yet.
     const hasOther = open?.step.awaits(from) === true || this.#sum?.taskOf(from) !== undefined
     if (state === 'failed' && (isCurrent || (this.isResuming && !hasOther))) {
-      const shown = (detail ?? 'see its output').slice(0, detailLengthMax).replace(/\p{C}/gu, ' ')
-      this.#remove(from, taskId, `has failed: ${shown}`)
+      const reason = `has failed: ${shownDetail(detail)}`
+      if (payload.metrics?.isRefusal === undefined) this.#lose(from, taskId, reason)
+      else this.#remove(from, taskId, reason)
     }
     if (!isCurrent) return
     const seconds = payload.metrics?.seconds
@@ -231,7 +264,24 @@ export class ModelWorkers implements AsyncDisposable {
   #refuse(worker: AgentId, taskId: string, refusal: UpdateRefusal): void {
     this.roster.refuse(worker, refusal.detail)
     this.#options.onEvent({ kind: 'update-rejected', worker, taskId, ...refusal })
-    this.#remove(worker, taskId, `was refused: ${refusal.detail}`)
+    const { members, present } = this.roster
+    const { quorum = 1 } = this.#options.plan
+    const reason = `was refused: ${refusal.detail}`
+    // If the round would fail for the others too, its user gets time to start it again.
+    if (quorum > 1 && members.length >= quorum && present.length <= quorum)
+      this.#lose(worker, taskId, reason)
+    else this.#remove(worker, taskId, reason)
+  }
+
+  /** A worker that fails may start again, so it keeps its task as one does that has lost its connection. */
+  #lose(worker: AgentId, taskId: string, reason: string): void {
+    const { onEvent, onTurn } = this.#options
+    const member = this.roster.find(worker)
+    if (member !== undefined) member.absence = { kind: 'failed', reason }
+    this.#sum?.drop(worker, reason)
+    this.coordinator.reject(worker, taskId, reason)
+    onTurn?.({ worker, is: 'no result', reason })
+    onEvent({ kind: 'warning', text: reasonsText([[worker, reason]], this.roster.members) })
   }
 
   #remove(worker: AgentId, taskId: string, reason: string): void {
@@ -244,6 +294,7 @@ export class ModelWorkers implements AsyncDisposable {
 }
 
 function kindOf(results: Results): StepKind {
+  if (results instanceof PlanAnswers) return 'plan'
   if (results instanceof HeldResults) return results.kind
   return results instanceof RoundUpdates ? 'train' : 'evaluate'
 }

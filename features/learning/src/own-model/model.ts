@@ -99,10 +99,11 @@ export function tensorsOf({ shapes, weights, exact }: Model): Tensors {
   )
 }
 
-/** Says how the names or shapes of tensors differ from those of the model, if they do. */
+/** Says how the names or shapes of tensors differ from those of the model, if they do. `spare` ones may be there too. */
 export function differenceOf(
   tensors: ReadonlyMap<string, Pick<Tensor, 'shape'>>,
   model: Tensors,
+  spare?: ReadonlySet<string>,
 ): string | undefined {
   for (const [name, { shape }] of model) {
     const found = tensors.get(name)?.shape
@@ -110,7 +111,7 @@ export function differenceOf(
     if (found.join() !== shape.join())
       return `${theTensor(name)} has the shape [${found.slice(0, 16).join(', ')}] instead of [${shape.join(', ')}]`
   }
-  const other = tensors.keys().find((name) => !model.has(name))
+  const other = tensors.keys().find((name) => !model.has(name) && !spare?.has(name))
   return other === undefined ? undefined : `${theTensor(other)} is not in the model`
 }
 

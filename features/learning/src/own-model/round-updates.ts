@@ -2,8 +2,10 @@
 // fails halfway, or whose last piece is NaN, must leave nothing in the mean.
 
 import type { AgentId } from '@myelin/identity'
-import { metricValueMax, modelSmallBytesMax } from '../limits.ts'
+import { modelSmallBytesMax } from '../limits.ts'
+import { isMetric } from './metric-means.ts'
 import type { CountedUpdate } from './model-arithmetic.ts'
+import type { Figures } from './site-figures.ts'
 import { ArrivingFile } from './transfer/arriving-file.ts'
 import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
@@ -11,6 +13,13 @@ interface Accepted {
   readonly file: ArrivingFile
   readonly examples: number
   readonly loss: number | undefined
+  readonly metrics: Readonly<Record<string, number>>
+}
+
+export interface WorkerUpdate extends CountedUpdate {
+  /** Missing for the mean of a masked sum. */
+  readonly worker?: AgentId
+  readonly loss?: number | undefined
 }
 
 export class RoundUpdates implements AsyncDisposable {
@@ -22,15 +31,22 @@ export class RoundUpdates implements AsyncDisposable {
   }
 
   /** In an order that does not depend on who was fastest, so that a round gives the same weights again. */
-  get counted(): CountedUpdate[] {
-    return this.#inOrder().map(({ file, examples }) => ({ update: file.stored, examples }))
+  get counted(): WorkerUpdate[] {
+    return this.#inOrder().map(({ file, worker, examples, loss }) => {
+      return { update: file.stored, worker, examples, loss }
+    })
+  }
+
+  get sites(): ReadonlyMap<AgentId, Figures> {
+    const all = this.#inOrder().map(({ worker, examples, loss, metrics }) => {
+      return [worker, { trained: { examples, ...(isMetric(loss) && { loss }), metrics } }] as const
+    })
+    return new Map(all)
   }
 
   /** The mean by examples of the losses that there are. */
   get loss(): number | undefined {
-    const known = this.#inOrder().filter(
-      ({ loss = Number.NaN }) => Math.abs(loss) <= metricValueMax,
-    )
+    const known = this.#inOrder().filter(({ loss }) => isMetric(loss))
     const examples = known.reduce((sum, one) => sum + one.examples, 0)
     const sum = known.reduce((total, one) => total + one.examples * one.loss!, 0)
     return known.length === 0 ? undefined : sum / examples
@@ -61,7 +77,8 @@ export class RoundUpdates implements AsyncDisposable {
     await Promise.all(this.#accepted.values().map(({ file }) => file[Symbol.asyncDispose]()))
   }
 
-  #inOrder(): Accepted[] {
-    return [...this.#accepted.keys()].sort().map((worker) => this.#accepted.get(worker)!)
+  #inOrder(): (Accepted & { readonly worker: AgentId })[] {
+    const workers = [...this.#accepted.keys()].sort()
+    return workers.map((worker) => ({ worker, ...this.#accepted.get(worker)! }))
   }
 }

@@ -10,15 +10,35 @@ import { decodeNames, decodeUnusable, hidingActions } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
 import { countOf } from './model.ts'
+import { hidesWorkers } from './model-budget.ts'
 import type { ModelEvent, ModelPlan } from './model-events.ts'
 import { ModelPieces, pieceActions } from './model-pieces.ts'
 import type { ModelStep } from './model-step.ts'
 import type { UploadTerms } from './model-transfers.ts'
 import { faultOfHead, type UpdateRefusal } from './model-update.ts'
 import { RoundUpdates } from './round-updates.ts'
+import { trainMetricsIn } from './site-figures.ts'
 import type { ArrivingFile } from './transfer/arriving-file.ts'
 
-export type Results = RoundUpdates | MetricMeans | HeldResults
+/** What the workers say to a plan of so many rounds. */
+export class PlanAnswers {
+  readonly rounds: number
+  /** Why a worker can do only some of them. */
+  readonly short: Map<AgentId, string> = new Map()
+
+  constructor(rounds: number) {
+    this.rounds = rounds
+  }
+}
+
+export type Results = RoundUpdates | MetricMeans | HeldResults | PlanAnswers
+
+const detailLengthMax = 400
+
+/** What a worker has said, for a message. */
+export function shownDetail(detail = 'see its output'): string {
+  return detail.slice(0, detailLengthMax).replace(/\p{C}/gu, ' ')
+}
 
 interface ResultParts {
   readonly step: ModelStep
@@ -38,6 +58,7 @@ export class StepResults {
   readonly #parts: ResultParts
   /** A worker may send its update again while that is being checked. */
   readonly #checks = new Map<AgentId, Promise<unknown>>()
+  readonly #trainMetrics = new Map<AgentId, Record<string, number>>()
 
   constructor(parts: ResultParts) {
     this.#parts = parts
@@ -76,11 +97,19 @@ export class StepResults {
       return updateAnswer(this.step.counted.has(from) ? 'duplicate' : 'not-assigned')
     const check = this.#checks.get(from) ?? this.#check(from, update, results)
     this.#checks.set(from, check)
-    return check
+    // A worker that was refused may start again, and send another update.
+    return check.finally(() => this.#checks.delete(from))
   }
 
   takeStatus(from: AgentId, { state, detail, metrics = {} }: StatusUpdate): void {
     const { results } = this.#parts
+    const forUpdate = state === 'busy' ? trainMetricsIn(metrics) : {}
+    if (Object.keys(forUpdate).length > 0) this.#trainMetrics.set(from, forUpdate)
+    if (state === 'done' && results instanceof PlanAnswers) {
+      if (!((metrics.rounds ?? 0) >= results.rounds))
+        results.short.set(from, `will stop early: ${shownDetail(detail)}`)
+      this.step.end(from)
+    }
     if (state !== 'done' || !(results instanceof MetricMeans)) return
     const unusable = results.add(from, metrics)
     // No message can carry NaN, so the worker names such metrics in the detail.
@@ -113,8 +142,9 @@ export class StepResults {
       const isNoisy = plan.privacy !== undefined
       results.add(from, {
         file,
-        examples: isNoisy ? 1 : examples,
+        examples: hidesWorkers(plan.privacy) ? 1 : examples,
         loss: isNoisy ? undefined : loss,
+        metrics: this.#trainMetrics.get(from) ?? {},
       })
       step.end(from)
       tell({ kind: 'update-accepted', worker: from, round, taskId })

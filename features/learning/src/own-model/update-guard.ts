@@ -1,17 +1,19 @@
 // Stands between the training function of a worker and the coordinator, for workers in every language. It refuses
 // tasks that hide less than the worker demands, and clips, noises and masks the results of the others.
 //
-// The function is a black box, so the unit of privacy is all data of the worker. Any other data would give a change
-// within the same norm, and so the sensitivity is twice that norm.
+// If the function is a black box, the unit of privacy is all data of the worker. Any other data would give a change
+// within the same norm, and so the sensitivity is twice that norm. If it has trained with DP-SGD, which its caller
+// checks, the guard only keeps the account, and adds the noise of measurements.
 
-import { equalBytes, type Random, type Store, utf8Encode } from '@myelin/base'
+import { emptyBytes, equalBytes, type Random, utf8Encode } from '@myelin/base'
 import { Sha256Prefix } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { demand, LearningError } from '../errors.ts'
-import { aggregationMembersMin, taskClipMin, taskNoiseMax } from '../limits.ts'
+import { aggregationMembersMin } from '../limits.ts'
 import { GaussianNoise } from '../privacy/gaussian-noise.ts'
 import { quorumOf } from '../quorum.ts'
+import type { TaskParameters } from '../rounds/events.ts'
 import { fixedPointMax, toFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import {
   type AgreedTask,
@@ -21,8 +23,10 @@ import {
 } from '../secure-aggregation/member-steps.ts'
 import { attendanceMessage } from '../secure-aggregation/messages.ts'
 import type { StatementSigner } from '../statement-signer.ts'
-import { TaskAccount } from '../task-account.ts'
+import { refusal } from '../task-account.ts'
 import { decodeSafetensors, encodeSafetensors } from '../tensors/safetensors.ts'
+import { frozenIn, trainedPart } from './frozen.ts'
+import { type AccountParts, GuardAccount } from './guard-account.ts'
 import {
   changeWidth,
   decodeSubject,
@@ -30,47 +34,54 @@ import {
   encodeNames,
   type hidingActions,
   metricWidth,
-  modelDelta,
   type WholeTask,
 } from './hiding.ts'
 import { countOf, differenceOf, type Tensors } from './model.ts'
-import { addNoise, changeOf, changeToWords, clipChange, withChange } from './model-change.ts'
+import { hidesWorkers, type TaskCounts, type TaskPrivacy, usesOf } from './model-budget.ts'
+import {
+  addNoise,
+  changeOf,
+  changeToWords,
+  clipChange,
+  noiseAdder,
+  withChange,
+} from './model-change.ts'
 import { ownUpdate, readUpdate } from './model-update.ts'
 import { valuesOf, withValues } from './tensor-values.ts'
+import {
+  acceptedPrivacy,
+  answerPlan,
+  fellowsHint,
+  type GuardDemands,
+  type PlanAnswer,
+} from './worker-demands.ts'
 
-/** What a worker demands, whatever its coordinator says. */
-export interface WorkerDemands {
-  /** Whether it refuses tasks without secure aggregation. */
-  readonly isPrivate?: boolean | undefined
-  /** The other workers that it trusts. It refuses sums with about a third of strangers, and tasks without a sum. */
-  readonly fellows?: readonly AgentId[] | undefined
-  /** Its own budget for all of its data: it refuses tasks without noise, and those beyond this ε. */
-  readonly epsilon?: number | undefined
-  /** Keeps what has been spent of `epsilon`. Without it, each start has the whole budget again. */
-  readonly store?: Store | undefined
-}
-
-export interface GuardParts extends WorkerDemands {
+export interface GuardParts extends GuardDemands, AccountParts {
   readonly signer: StatementSigner
   readonly random: Random
-  /** Hears what only the user of this worker may know. */
-  readonly onNote: (note: string) => void
   /** Whether the caller is done with each `Release` before its next call. Their memory is then used again. */
   readonly reusesMemory?: boolean | undefined
 }
 
-/** What may leave the worker: `update` with weights that count as one example, or a `coordination` request. */
+/** What may leave the worker: an `update` with weights, a status with the `metrics`, or a `coordination` request. */
 export interface Release {
-  readonly action: 'update' | keyof typeof hidingActions
+  readonly action: 'update' | 'measured' | keyof typeof hidingActions
   readonly body: Uint8Array
+  /** What an update counts as. */
+  readonly examples?: number
+  readonly metrics?: Metrics
 }
 
+type Metrics = Readonly<Record<string, number>>
+
 interface Begun {
+  /** Without its frozen tensors. */
   readonly model: Tensors
+  readonly frozen: ReadonlySet<string>
   readonly kind: string
   /** Only if the result goes into a masked sum. */
   readonly digest: Uint8Array | undefined
-  readonly noisy: { readonly clip: number; readonly noise: number } | undefined
+  readonly privacy: TaskPrivacy | undefined
 }
 
 interface Held {
@@ -81,7 +92,7 @@ interface Held {
 /** The messages of its errors have no values of the worker. */
 export class UpdateGuard implements Disposable {
   readonly #parts: GuardParts
-  readonly #account: TaskAccount | undefined
+  readonly #account: GuardAccount
   readonly #steps: MemberSteps
   #begun: Begun | undefined
   #held: Held | undefined
@@ -90,12 +101,10 @@ export class UpdateGuard implements Disposable {
   readonly #hashed = new WeakMap<Uint8Array, Sha256Prefix>()
 
   static async open(parts: GuardParts): Promise<UpdateGuard> {
-    const { epsilon, store } = parts
-    if (epsilon === undefined) return new UpdateGuard(parts, undefined)
-    return new UpdateGuard(parts, await TaskAccount.open({ epsilon, delta: modelDelta }, store))
+    return new UpdateGuard(parts, await GuardAccount.open(parts))
   }
 
-  private constructor(parts: GuardParts, account: TaskAccount | undefined) {
+  private constructor(parts: GuardParts, account: GuardAccount) {
     this.#parts = parts
     this.#account = account
     this.#steps = new MemberSteps({
@@ -108,42 +117,51 @@ export class UpdateGuard implements Disposable {
     })
   }
 
+  /** Answers a task of the kind `plan`. Throws `LEARNING_TASK_INVALID` if the worker takes no part. */
+  plan(parameters: TaskParameters): Promise<PlanAnswer> {
+    return answerPlan(parameters, this.#parts, this.#account)
+  }
+
   /** Call it before the work on a task. Returns whether its result has to pass through this guard. Never change its body. */
   begin(task: WholeTask): boolean {
-    const { isPrivate = false, fellows, epsilon } = this.#parts
-    const { isMasked, updateClip: clip, updateNoise: noise } = task.parameters
-    const isNoisy = clip !== undefined || noise !== undefined
+    const isMasked = task.parameters.isMasked === true
     this[Symbol.dispose]()
-    if (isMasked !== true && (isPrivate || fellows !== undefined))
-      throw refused('this worker insists on secure aggregation, but the training lacks --private')
-    if (!isNoisy && epsilon !== undefined)
-      throw refused('this worker has a privacy budget, but the training lacks --epsilon')
-    if (isMasked !== true && !isNoisy) return false
-    if (isNoisy && task.kind !== 'train') throw refused('a measurement would have no noise')
-    if (isNoisy && !(isUsable(clip) && isUsable(noise)))
-      throw refused('this training asks for noise or a limit that would not hide the data')
+    const privacy = acceptedPrivacy(task.parameters, this.#parts)
+    if (!isMasked && privacy === undefined) return false
+    if (hidesWorkers(privacy) && task.kind !== 'train')
+      throw refusal('a measurement would have no noise')
     const model = decodeSafetensors(task.body)
-    if (!model.ok) throw refused(`the weights of a task cannot be read (${model.fault})`)
+    if (!model.ok) throw refusal(`the weights of a task cannot be read (${model.fault})`)
+    const frozen = frozenIn(task.body)
     this.#begun = {
-      model: model.value,
+      model: trainedPart(model.value, frozen),
+      frozen,
       kind: task.kind,
-      digest: isMasked === true ? digestOf(task, this.#hash(task.body)) : undefined,
-      noisy: isNoisy ? { clip: Number(clip), noise: Number(noise) } : undefined,
+      digest: isMasked ? digestOf(task, this.#hash(task.body)) : undefined,
+      privacy,
     }
     return true
   }
 
   /** Takes the trained weights as a safetensors file. */
   async update(file: Uint8Array, claimed: number): Promise<Release> {
-    const { model, digest, noisy } = this.#take('train')
-    const trained = noisy ? this.#fitting(file, model) : checked(file, model, claimed)
+    const begun = this.#take('train')
+    const { model, digest, privacy } = begun
+    const noisy = hidesWorkers(privacy) ? privacy : undefined
+    const trained = noisy ? this.#fitting(file, begun) : checked(file, begun, claimed)
+    const examples = noisy ? 1 : claimed
+    const pay = (share = 1) => this.#pay(privacy, { rounds: 1 }, noisy ? share : 1)
+    if (digest === undefined && noisy === undefined) {
+      await pay()
+      return { action: 'update', body: file, examples }
+    }
     const change = changeOf(trained, model, this.#spare)
     if (this.#parts.reusesMemory === true) this.#spare = change
     if (noisy && !clipChange(change, model, noisy.clip))
       this.#parts.onNote('the update is not finite, so only noise is sent; lower the learning rate')
     const blur = async (quorum: number, noiseShare: number) => {
+      await pay(noiseShare)
       if (noisy === undefined) return
-      await this.#pay(noisy.noise, noiseShare)
       const deviation = (2 * noisy.clip * noisy.noise) / Math.sqrt(quorum)
       addNoise(change, model, deviation, new GaussianNoise(this.#parts.random))
     }
@@ -153,9 +171,8 @@ export class UpdateGuard implements Disposable {
         name,
         withValues(model.get(name)!, valuesOf(wide)),
       ])
-      return { action: 'update', body: encodeSafetensors(Object.fromEntries(narrow)) }
+      return { action: 'update', body: encodeSafetensors(Object.fromEntries(narrow)), examples }
     }
-    const examples = noisy ? 1 : claimed
     if (examples === 0) return { action: 'held', body: encodeNames(undefined) }
     const masked: Held['masked'] = async ({ members, noiseShare }, mask) => {
       await blur(quorumOf(members), noiseShare)
@@ -165,12 +182,31 @@ export class UpdateGuard implements Disposable {
     return { action: 'held', body: encodeNames([]) }
   }
 
-  /** Takes a measurement. Only the names of its metrics leave without a mask. */
-  measure(metrics: Readonly<Record<string, number>>, examples: number): Release {
-    const { digest } = this.#take('evaluate')
+  /**
+   * Takes a measurement. With a mask, only the names of its metrics leave. With noise, each metric must be the mean of
+   * one value for each example, from 0 to its bound.
+   */
+  async measure(metrics: Metrics, examples: number, bounds: Metrics = {}): Promise<Release> {
+    const { digest, privacy } = this.#take('evaluate')
     const finite = Object.entries(metrics).filter(([, value]) => Number.isFinite(value))
     const own = new Map(examples >= 1 && examples <= Number.MAX_SAFE_INTEGER ? finite : [])
+    const pay = () => this.#pay(privacy, { measurements: Math.min(1, own.size) }, 1)
+    if (privacy?.examples !== undefined) {
+      const normal = new GaussianNoise(this.#parts.random)
+      // One example changes each sum by its bound at most.
+      const deviation = (privacy.examples.metricNoise * Math.sqrt(own.size)) / examples
+      for (const [name, mean] of own) {
+        const bound = Object.hasOwn(bounds, name) ? bounds[name]! : 0
+        if (!(bound > 0 && Number.isFinite(bound))) throw refusal('a metric has no bound')
+        own.set(name, noiseAdder(bound * deviation, normal)(mean))
+      }
+    }
+    if (digest === undefined) {
+      await pay()
+      return { action: 'measured', body: emptyBytes, metrics: Object.fromEntries(own) }
+    }
     const masked: Held['masked'] = async ({ members, weights }, mask) => {
+      await pay()
       const vector = decodeSubject(weights).names.flatMap((name) => {
         const weighted = examples * (own.get(name) ?? 0)
         demand(
@@ -182,7 +218,7 @@ export class UpdateGuard implements Disposable {
       })
       return mask(toFixedPoint(vector, metricWidth), metricWidth)
     }
-    this.#held = digest && { digest, masked }
+    this.#held = { digest, masked }
     const unusable = Object.keys(metrics).filter((name) => !own.has(name))
     return { action: 'held', body: encodeNames([...own.keys()], unusable) }
   }
@@ -210,15 +246,13 @@ export class UpdateGuard implements Disposable {
     this.#held = undefined
   }
 
-  async #pay(noise: number, share: number): Promise<void> {
+  async #pay(privacy: TaskPrivacy | undefined, tasks: Partial<TaskCounts>, share: number) {
     try {
-      await this.#account?.spend({ rate: 1, steps: 1, noise: noise * Math.sqrt(share) })
+      for (const use of privacy ? usesOf(privacy, tasks, share) : []) await this.#account.spend(use)
     } catch (error) {
       const isOverBudget = error instanceof LearningError && error.code === 'LEARNING_TASK_INVALID'
       if (!isOverBudget || share >= 1) throw error
-      throw refused(
-        `${error.message}; it counts only on its own noise and that of its fellows, so name the other workers in "fellows"`,
-      )
+      throw refusal(`${error.message}; ${fellowsHint}`)
     }
   }
 
@@ -231,7 +265,7 @@ export class UpdateGuard implements Disposable {
   #take(kind: string): Begun {
     const begun = this.#begun
     this.#begun = undefined
-    if (begun?.kind !== kind) throw refused(`no task of the kind "${kind}" has begun`)
+    if (begun?.kind !== kind) throw refusal(`no task of the kind "${kind}" has begun`)
     return begun
   }
 
@@ -244,9 +278,9 @@ export class UpdateGuard implements Disposable {
     return await held.masked(task, mask)
   }
 
-  #fitting(file: Uint8Array, model: Tensors): Tensors {
+  #fitting(file: Uint8Array, { model, frozen }: Begun): Tensors {
     const update = decodeSafetensors(file)
-    const difference = update.ok ? differenceOf(update.value, model) : update.fault
+    const difference = update.ok ? differenceOf(update.value, model, frozen) : update.fault
     if (!update.ok || difference !== undefined) {
       // Names and shapes can come from the data, such as its classes.
       this.#parts.onNote(`the update does not fit the model: ${difference}`)
@@ -256,18 +290,10 @@ export class UpdateGuard implements Disposable {
   }
 }
 
-function checked(data: Uint8Array, model: Tensors, examples: number): Tensors {
-  const update = readUpdate({ ...ownUpdate, data, examples }, model, {})
+function checked(data: Uint8Array, { model, frozen }: Begun, examples: number): Tensors {
+  const update = readUpdate({ ...ownUpdate, data, examples }, model, { frozen: [...frozen] })
   if ('reason' in update) throw unusable(update.detail)
   return update.tensors
-}
-
-function isUsable(value: unknown): boolean {
-  return typeof value === 'number' && value >= taskClipMin && value <= taskNoiseMax
-}
-
-function refused(reason: string): LearningError {
-  return new LearningError('LEARNING_TASK_INVALID', reason)
 }
 
 function unusable(detail: string | undefined): LearningError {

@@ -39,6 +39,7 @@ export function* piecesOf(model: Tensors) {
 export function readerOf(
   update: StoredFile | Tensors,
   model: Tensors,
+  frozen?: ReadonlySet<string>,
 ): PieceReader | UpdateRefusal {
   if (isMap(update)) return (name, from, count) => pieceOf(update.get(name) as Tensor, from, count)
   const file = update as StoredFile
@@ -50,6 +51,7 @@ export function readerOf(
   const difference = differenceOf(
     new Map<string, Pick<Tensor, 'shape'>>([...places, ...compressed.tensors]),
     model,
+    frozen,
   )
   if (difference !== undefined) return { reason: 'model_tensors_differ', detail: difference }
   return (name, from, count) => {

@@ -113,9 +113,19 @@ export function noiseFor(
   use: Omit<GaussianSteps, 'noise'> | Omit<SkellamSteps, 'noise'>,
   budget: PrivacyBudget,
 ): number {
+  return noiseBeside([], use, budget)
+}
+
+/** The same where other uses share the budget. */
+export function noiseBeside(
+  others: readonly PrivacyUse[],
+  use: Parameters<typeof noiseFor>[0],
+  budget: PrivacyBudget,
+): number {
   const { epsilon, delta } = new PrivacyLedger(budget).budget
-  const nothing = { uses: [], divergences: new Float64Array(renyiOrders.length) }
-  const accountOf = (noise: number) => entered(nothing, { ...use, noise } as PrivacyUse)
+  const nothing: Account = { uses: [], divergences: new Float64Array(renyiOrders.length) }
+  const before = others.reduce(entered, nothing)
+  const accountOf = (noise: number) => entered(before, { ...use, noise } as PrivacyUse)
   // The divergences are quickly computed, and give enough noise to begin with.
   const enough = leastNoise((noise) => epsilonOf(accountOf(noise).divergences, delta) <= epsilon)
   let noise = enough

@@ -7,8 +7,12 @@ import type { AgentId } from '@myelin/identity'
 
 export interface Member {
   readonly agent: AgentId
+  /** What it calls itself. */
+  name?: string | undefined
   /** Why it gives no result at present. */
-  absence?: { readonly kind: 'left' | 'late' | 'stopped'; readonly reason: string } | undefined
+  absence?:
+    | { readonly kind: 'left' | 'failed' | 'late' | 'stopped'; readonly reason: string }
+    | undefined
   /** What its last task of each kind took. */
   tookMs?: Readonly<Record<string, number>>
 }

@@ -22,6 +22,8 @@ export const hourMs = 60 * minuteMs
 
 type Terms = Pick<ModelCoordinatorOptions, 'plan' | 'model'> & Partial<ModelCoordinatorOptions>
 
+type WorkOptions = Pick<ModelWorkerOptions, 'train'> & Partial<ModelWorkerOptions>
+
 export function modelOfShapes(shapes: Record<string, number[]>, value = (at: number) => at): Model {
   const sizes = Object.values(shapes).map((shape) => shape.reduce((a, b) => a * b, 1))
   const length = sizes.reduce((a, b) => a + b)
@@ -88,12 +90,18 @@ export class VirtualTraining extends VirtualHosts {
   }
 
   /** Resolves when the site has joined, with how its work ends. */
-  async work(options: Pick<ModelWorkerOptions, 'train'> & Partial<ModelWorkerOptions>) {
+  async work(options: WorkOptions) {
     const agent = await this.start(`site-${this.sites.length}`)
     this.sites.push(agent)
     const token = await this.chief.invite({ roles: ['worker'] })
     await this.run(agent.join(token, { roles: ['coordinator'] }))
-    const ended = runModelWorker({
+    return { ended: this.workAgain(this.sites.indexOf(agent), options) }
+  }
+
+  /** Starts the program of a site that has joined, and resolves with how it ends. */
+  workAgain(site: number, options: WorkOptions): Promise<string> {
+    const agent = this.sites[site]!
+    return runModelWorker({
       agent,
       coordinator: this.chief.id,
       clock: this.clock,
@@ -103,7 +111,6 @@ export class VirtualTraining extends VirtualHosts {
       ...options,
       signal: AbortSignal.any([this.#ended.signal, options.signal ?? this.#ended.signal]),
     }).then(() => 'ended', String)
-    return { ended }
   }
 
   /** Lets time pass until the training has ended. The troubles happen meanwhile. */

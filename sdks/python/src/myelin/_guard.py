@@ -9,11 +9,12 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from ._guard_process import LENGTHS, GuardLink, GuardProcess
+from .errors import MyelinError
 
 log = logging.getLogger("myelin")
 
 # The parameters by which a task asks for masks or noise.
-_HIDING = ("isMasked", "updateClip", "updateNoise")
+_HIDING = ("isMasked", "updateClip", "updateNoise", "exampleNoise")
 
 
 class Guard:
@@ -26,21 +27,33 @@ class Guard:
         fellows: Sequence[str] = (),
         account: str | os.PathLike[str] | None = None,
         *,
+        per: str = "site",
+        delta: float | None = None,
+        whole_plan: bool = False,
+        record: str | os.PathLike[str] | None = None,
         connect: Callable[[Sequence[str]], GuardLink] = GuardProcess,
     ) -> None:
+        """Without an ``account``, the folder ``record`` gets what is spent, and limits nothing."""
+        if epsilon is None and (per != "site" or delta is not None):
+            raise MyelinError("CLI_USAGE", "per and delta describe a budget, so they need epsilon", "usage")
         self._connect = connect
         self._words = ["--private"] if private else []
         self._words += [] if epsilon is None else [f"--epsilon={epsilon}"]
         self._words += [f"--fellow={fellow}" for fellow in fellows]
         self._has_demands = bool(self._words)
         self._words += [] if account is None else [f"--home={os.path.expanduser(account)}"]
+        self._is_needed = bool(self._words)
+        self._words += [] if per == "site" else [f"--per={per}"]
+        self._words += [] if delta is None else [f"--delta={delta}"]
+        self._words += ["--whole-plan"] if whole_plan else []
+        self._words += [] if record is None or account is not None else [f"--record={record}"]
         self._process: GuardLink | None = None
         self._keeps_weights = False
         self._weights_name: object = None
 
     async def prepare(self) -> None:
         """A token works once, so wrong demands or a damaged account must show before it is used."""
-        if self._words:
+        if self._is_needed:
             await self._start()
 
     def covers(self, parameters: Mapping[str, Any]) -> bool:
@@ -48,16 +61,21 @@ class Guard:
         return self._has_demands or any(name in parameters for name in _HIDING)
 
     async def call(
+        self, call: str, body: bytes | bytearray | memoryview = b"", **fields: Any
+    ) -> tuple[str, bytes]:
+        """Returns the action and the body of what may be sent."""
+        answer, result = await self.ask(call, body, **fields)
+        return answer.get("action", ""), result
+
+    async def ask(
         self,
         call: str,
         body: bytes | bytearray | memoryview = b"",
         *,
         weights_name: object = None,
         **fields: Any,
-    ) -> tuple[str, bytes]:
-        """Returns the action and the body of what may be sent.
-
-        The weights of a ``begin`` are not passed again if they have the ``weights_name`` of the last one.
+    ) -> tuple[dict[str, Any], bytes]:
+        """The weights of a ``begin`` are not passed again if they have the ``weights_name`` of the last one.
         No peer may choose that name."""
         process = self._process or await self._start()
         if call == "begin":
@@ -65,8 +83,7 @@ class Guard:
                 body, fields = b"", {**fields, "hasLastWeights": True}
             self._weights_name = weights_name
         header = json.dumps({"call": call, **fields}).encode()
-        answer, result = await process.ask(LENGTHS.pack(len(header), len(body)) + header, body)
-        return answer.get("action", ""), result
+        return await process.ask(LENGTHS.pack(len(header), len(body)) + header, body)
 
     async def close(self) -> None:
         process, self._process = self._process, None

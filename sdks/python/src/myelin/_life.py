@@ -51,7 +51,7 @@ class Life:
         greeted: Callable[[Link, dict[str, Any]], None],
     ) -> None:
         """``words`` start an agent. Without them, or with a socket, it only uses a running one."""
-        self._home = home
+        self.home = home
         self.wait: float = 0
         """How long it waits for such an agent, in seconds."""
         self.reconnects = False
@@ -180,7 +180,7 @@ class Life:
                 return link
             if self._must_search:
                 # From then on it keeps to this door, so that it never acts as another agent of the machine.
-                self._path, self._must_search = await _search.find_door(self._home, deadline), False
+                self._path, self._must_search = await _search.find_door(self.home, deadline), False
                 continue
             if time.monotonic() < deadline:
                 await asyncio.sleep(_RETRY_SECONDS)

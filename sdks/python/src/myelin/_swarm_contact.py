@@ -20,6 +20,8 @@ log = logging.getLogger("myelin")
 # Tells the coordinator that this worker knows streams, masks and noise, and stops when it is refused.
 _VERSION = 4
 _START_BYTES = 16
+# It answers to a plan, and knows frozen tensors and noise for each example.
+_REVISION = 1
 # A task that is shorter costs no request.
 _PAUSE_SECONDS = 1
 _OLD_COORDINATOR_SECONDS = 20
@@ -48,7 +50,7 @@ class Contact:
     def __init__(self, agent: Agent, coordinator: str) -> None:
         self._agent, self._coordinator = agent, coordinator
         # The coordinator learns from the random bytes whether this worker still has its results.
-        self._registration = bytes([_VERSION]) + secrets.token_bytes(_START_BYTES)
+        self._registration = bytes([_VERSION]) + secrets.token_bytes(_START_BYTES) + bytes([_REVISION])
         self.dismissal: dict[str, Any] | None = None
         """The last task of a training that has ended while this worker was busy."""
 

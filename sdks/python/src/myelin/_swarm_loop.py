@@ -6,8 +6,10 @@ import asyncio
 import logging
 import time
 from collections.abc import Callable
+from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ._life import Life
 from ._swarm_contact import Contact, is_passing, retry_seconds
 from ._swarm_worker import Worker
 from .errors import AgentGone, MyelinError
@@ -18,6 +20,12 @@ if TYPE_CHECKING:
 log = logging.getLogger("myelin")
 
 _WARNING_SECONDS = 30
+
+
+def home_of(agent: Agent) -> Path | None:
+    """A program may pass an object of its own that has the methods of an agent."""
+    life = getattr(agent, "_life", None)
+    return life.home if isinstance(life, Life) else None
 
 
 async def join(agent: Agent, token: str, patience: float) -> str:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from . import tensors
 from ._compression import BITS, METADATA_KEY, Compressor
 from ._frames import Buffer
 from ._memory import Memory
+from ._private_task import PrivateTask
 from .digits import shard
 from .privacy import Privacy
 
@@ -22,6 +23,7 @@ _MODEL = "digits-mlp"
 _OWN_MODEL = "own"
 _ENCODING = "safetensors"
 _VALUE = "value."
+FROZEN_KEY = "myelin.frozen"
 
 
 @dataclass(frozen=True)
@@ -42,6 +44,25 @@ class Task:
     """The weights of a model of your own by their names. They are a copy, which you may change."""
     progress: Callable[[float], None] = field(default=lambda share: None, repr=False, compare=False)
     """Tells the coordinator which share of the task is done, from 0 to 1. Any thread may call it."""
+    # It is no field, so a task can still be copied and compared.
+    _private: ClassVar[PrivateTask | None] = None
+
+    def make_private(
+        self,
+        model: Any,
+        optimizer: Any,
+        loader: Any,
+        *,
+        loss_reduction: str = "mean",
+        batch_first: bool = True,
+    ) -> tuple[Any, Any]:
+        """Returns the optimizer and the loader with which to train a model of PyTorch in this task.
+
+        If the training hides each example, they are those of Opacus, with the noise and the batches of the
+        plan. Otherwise they are the given ones, so one function serves both."""
+        if self._private is None:
+            return optimizer, loader
+        return self._private.begin(model, optimizer, loader, loss_reduction, batch_first)
 
     @property
     def values(self) -> dict[str, Any]:
@@ -81,6 +102,8 @@ class Update:
     examples: int
     """The number of examples that it was trained with, which is its weight in the average."""
     loss: float | None = None
+    metrics: Mapping[str, float] = field(default_factory=dict)
+    """Further figures of the training. Like the loss, they stay here if the training hides anything."""
 
 
 @dataclass(frozen=True)
@@ -88,8 +111,11 @@ class Measurement:
     """How good the weights of a task are on data that this worker does not train on."""
 
     examples: int
-    metrics: Mapping[str, float]
-    """Such as ``{"loss": 0.3, "accuracy": 0.9}``."""
+    metrics: Mapping[str, Any]
+    """Such as ``{"loss": 0.3, "accuracy": 0.9}``. An array with a value for each example stands for its mean,
+    and a training that hides each example needs that."""
+    bounds: Mapping[str, float] = field(default_factory=dict)
+    """In such a training, the values of a metric are cut off at 0 and at this bound, by default 1."""
 
 
 Train = Callable[[Task], "Update | Awaitable[Update]"]
@@ -117,14 +143,16 @@ def read_task(
     )
 
 
-def _without_aliases(weights: Mapping[str, Any], task: Task) -> dict[str, Any]:
-    """A file has tied weights under one name, and ``state_dict()`` under each of theirs."""
+def sent_weights(weights: Mapping[str, Any], task: Task, base: Buffer) -> dict[str, Any]:
+    """Leaves out frozen tensors. A file has tied weights under one name, and ``state_dict()`` under each."""
 
     def identity(tensor: Any) -> Any:
         return (tensor.data_ptr(), tensor.shape) if hasattr(tensor, "data_ptr") else id(tensor)
 
     known = {identity(tensor) for name, tensor in weights.items() if name in task.tensors}
-    return {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
+    frozen = set(json.loads(tensors.metadata(base).get(FROZEN_KEY, "[]"))) if task.tensors else set()
+    own = {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
+    return {name: one for name, one in own.items() if name not in frozen}
 
 
 def write_update(
@@ -137,7 +165,7 @@ def write_update(
     if not isinstance(update.weights, Mapping):
         flat = np.ascontiguousarray(update.weights, "<f4").reshape(-1)
         return {**fields, "model": _MODEL, "shapes": [[flat.size]]}, flat.tobytes(), _nothing
-    weights, metadata = _without_aliases(dict(update.weights), task), None
+    weights, metadata = sent_weights(dict(update.weights), task, base), None
     confirm: Callable[[], None] = _nothing
     compression = task.parameters.get("compression")
     if compressor is not None and compression in BITS:

@@ -14,13 +14,16 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from . import tensors
 from ._compression import Compressor
 from ._frames import Buffer
 from ._guard import Guard
 from ._guard_process import GuardError
+from ._metrics import bounded_means, means_of
 from ._pieces import SECONDS, printable
+from ._private_task import PrivateTask, hides_each_example, require_opacus
 from ._swarm_contact import is_passing
-from ._swarm_tasks import Evaluate, Measurement, Task, Train, read_task, write_update
+from ._swarm_tasks import Evaluate, Measurement, Task, Train, Update, read_task, sent_weights, write_update
 from ._weight_streams import Outgoing, WeightStreams, off_loop
 from .errors import MyelinError
 
@@ -31,6 +34,7 @@ if TYPE_CHECKING:
 _CLIP_MIN = 1e-6
 _NOISE_MAX = 1e6
 _PROGRESS_SECONDS = 1
+_METRICS_MAX = 64
 # Parameters of tasks that need an answer of another kind.
 _typescript_only = {
     "upload": "splits updates between two servers",
@@ -87,13 +91,17 @@ class Worker:
         except Exception as error:
             if not is_passing(error):
                 # The round need not wait. The text of the error stays here, since it may quote the data.
-                detail = error.message[:200] if isinstance(error, GuardError) else type(error).__name__
+                detail = error.message[:400] if isinstance(error, GuardError) else type(error).__name__
+                is_refusal = isinstance(error, MyelinError) and error.code == "LEARNING_TASK_INVALID"
+                final = {"metrics": {"isRefusal": 1.0}} if is_refusal else {}
                 with contextlib.suppress(MyelinError):
-                    await self._tell(assignment["task_id"], "failed", detail=detail)
+                    await self._tell(assignment["task_id"], "failed", detail=detail, **final)
             raise
 
     async def _do(self, assignment: dict[str, Any]) -> str:
         kind, task_id, parameters = assignment["kind"], assignment["task_id"], assignment["parameters"]
+        if kind == "plan":
+            return await self._answer_plan(task_id, parameters)
         # Weights in pieces have no name, so only they themselves tell whether the task is known.
         is_named = "modelBytes" not in parameters or "modelHash" in parameters
         body = assignment["body"] if is_named else await self._streams.fetch(assignment)
@@ -120,6 +128,16 @@ class Worker:
         verdict = await send(task_id)
         return "" if is_step else verdict
 
+    async def _answer_plan(self, task_id: str, parameters: dict[str, Any]) -> str:
+        answer = parameters
+        if self.guard.covers(parameters):
+            answer, _ = await self.guard.ask("plan", parameters=parameters)
+        if hides_each_example(parameters):
+            await asyncio.to_thread(require_opacus)
+        detail = {"detail": answer["reason"]} if "reason" in answer else {}
+        await self._tell(task_id, "done", metrics={"rounds": float(answer["rounds"])}, **detail)
+        return ""
+
     async def _answer(self, kind: str, body: Buffer) -> _Send:
         action, data = await self.guard.call("answer", body, kind=kind, coordinator=self.coordinator)
         return await self._releaser(action, data)
@@ -143,22 +161,42 @@ class Worker:
         if kind == "evaluate":
             return await self._measure(task, is_guarded)
         await self._tell(task.id, "busy", progress=0.0)
-        update = await _call(self.train, task)
+        is_private = hides_each_example(task.parameters)
+        update = await (self._train_privately(task, body) if is_private else _call(self.train, task))
         compressor = None if is_guarded else self._compressor
         fields, data, confirm = await off_loop(
             len(body), lambda: write_update(update, task, body, memory, compressor)
         )
+        figures: dict[str, float] = {}
         if is_guarded:
-            action, data = await self.guard.call("update", data, examples=fields["examples"])
-            if action != "update":
-                return await self._releaser(action, data)
-            fields["examples"] = 1
+            release, data = await self.guard.ask("update", data, examples=fields["examples"])
+            if release["action"] != "update":
+                return await self._releaser(release["action"], data)
+            fields["examples"] = release.get("examples", 1)
         # A loss says something about the examples.
-        elif update.loss is not None and task.privacy is None and math.isfinite(update.loss):
-            fields["loss"] = float(update.loss)
+        elif task.privacy is None:
+            if update.loss is not None and math.isfinite(update.loss):
+                fields["loss"] = float(update.loss)
+            finite = [
+                (name, one) for name, one in getattr(update, "metrics", {}).items() if math.isfinite(one)
+            ]
+            figures = {f"train.{name}": float(value) for name, value in finite[:_METRICS_MAX]}
         is_named = "encoding" in fields
         outgoing = await off_loop(len(data), partial(self._streams.prepare, data, is_update=is_named))
-        return partial(self._send_update, fields, outgoing, confirm)
+
+        async def send(task_id: str) -> str:
+            if figures:
+                await self._tell(task_id, "busy", metrics=figures)
+            return await self._send_update(fields, outgoing, confirm, task_id)
+
+        return send
+
+    async def _train_privately(self, task: Task, body: Buffer) -> Update:
+        private = PrivateTask(task.parameters, partial(tensors.unpack, body), task.progress)
+        object.__setattr__(task, "_private", private)
+        with contextlib.closing(private):
+            weights = (await _call(self.train, task)).weights
+            return Update(weights, await asyncio.to_thread(private.finish, sent_weights(weights, task, body)))
 
     async def _send_update(
         self, fields: dict[str, Any], outgoing: Outgoing, confirm: Callable[[], None], task_id: str
@@ -210,15 +248,19 @@ class Worker:
         # A measurement has no noise, so there is none where examples are hidden.
         evaluate = self.evaluate if task.privacy is None else None
         found = Measurement(1, {}) if evaluate is None else await _call(evaluate, task)
-        metrics = {name: float(value) for name, value in found.metrics.items() if math.isfinite(value)}
-        unusable = [name for name in found.metrics if name not in metrics]
-        deliver: Callable[[str], Awaitable[Any]]
+        means, bounds = bounded_means(found) if hides_each_example(task.parameters) else (means_of(found), {})
+        metrics = {name: value for name, value in means.items() if math.isfinite(value)}
+        unusable = [name for name in means if name not in metrics]
+        deliver: Callable[[str], Awaitable[Any]] | None = None
         if is_guarded:
             metrics.pop("examples", None)
-            named = metrics | dict.fromkeys(unusable)
-            held = await self.guard.call("measure", metrics=named, examples=float(found.examples))
-            deliver = await self._releaser(*held)
-        else:
+            named, examples = metrics | dict.fromkeys(unusable), float(found.examples)
+            release, held = await self.guard.ask("measure", metrics=named, examples=examples, bounds=bounds)
+            if release["action"] == "measured":
+                metrics = release["metrics"]
+            else:
+                deliver = await self._releaser(release["action"], held)
+        if deliver is None:
             metrics["examples"] = float(found.examples)
             detail = {"detail": ", ".join(unusable)[:200]} if unusable else {}
             fields = {"progress": 1.0, "metrics": metrics, **detail}

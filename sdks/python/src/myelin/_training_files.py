@@ -10,11 +10,12 @@ import struct
 import tempfile
 import weakref
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from . import tensors
+from ._swarm_tasks import FROZEN_KEY
 from .errors import MyelinError
 
 if TYPE_CHECKING:
@@ -91,9 +92,23 @@ class RoundFiles:
         return file
 
 
-def write_first(path: Path, weights: Mapping[str, Any]) -> None:
+def write_first(path: Path, weights: Mapping[str, Any], frozen: Sequence[str] = ()) -> None:
+    metadata = _ties(weights) | ({FROZEN_KEY: json.dumps(frozen)} if frozen else {})
     with path.open("wb") as file:
-        file.writelines(tensors._pieces(weights, _ties(weights)))
+        file.writelines(tensors._pieces(weights, metadata))
+
+
+def weights_of(model: Any, has_noise: bool) -> tuple[Mapping[str, Any], list[str]]:
+    """The weights of a module of PyTorch, and the frozen ones. Only without noise do the statistics of a
+    frozen layer follow the data."""
+    if isinstance(model, Mapping) or not hasattr(model, "state_dict"):
+        return model, []
+    weights = model.state_dict()
+    frozen = [name for name, one in model.named_parameters(remove_duplicate=False) if not one.requires_grad]
+    for prefix, layer in model.named_modules(remove_duplicate=False) if has_noise else ():
+        if not any(one.requires_grad for one in layer.parameters(recurse=False)):
+            frozen += [name for name, _ in layer.named_buffers(prefix, recurse=False)]
+    return weights, [name for name in frozen if name in weights]
 
 
 def shapes_of(path: Path) -> dict[str, list[int]]:

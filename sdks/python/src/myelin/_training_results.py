@@ -13,6 +13,23 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
+class SiteResult:
+    """What one worker has reported in a round."""
+
+    name: str
+    id: str
+    metrics: dict[str, float]
+    """What it has measured with the new weights."""
+    examples: int
+    """How many examples it has measured them on."""
+    loss: float | None
+    train_metrics: dict[str, float]
+    """These and the loss came with its update."""
+    train_examples: int
+    """0 if it has given no update."""
+
+
+@dataclass(frozen=True)
 class Round:
     """What the workers have measured after a round. Round 0 is before the first one."""
 
@@ -30,6 +47,8 @@ class Round:
     """What has been spent of the privacy budget, if there is one."""
     loss: float | None = None
     """The mean of the losses that came with the updates. A training that hides its updates has none."""
+    sites: list[SiteResult] = field(default_factory=list, repr=False, compare=False)
+    """The figures of each worker, sorted by name. A private training has none."""
     # It is no field, so a result can still be turned into JSON.
     _file: ClassVar[WeightsFile | None] = None
 
@@ -61,9 +80,16 @@ def round_of(event: dict[str, Any], file: WeightsFile | None) -> Round:
     gaps = event.get("missing", {"updates": 0, "measurements": 0, "reasons": {}})
     lacks = gaps["updates"], gaps["measurements"], gaps["reasons"]
     figures = event.get("epsilon"), event.get("loss")
-    result = Round(event["round"], event["updates"], event["metrics"], *lacks, *figures)
+    sites = sorted(map(_site_of, event.get("sites", [])), key=lambda site: site.name)
+    result = Round(event["round"], event["updates"], event["metrics"], *lacks, *figures, sites)
     object.__setattr__(result, "_file", file)
     return result
+
+
+def _site_of(site: dict[str, Any]) -> SiteResult:
+    measured, trained = (site.get(step, {"examples": 0, "metrics": {}}) for step in ("measured", "trained"))
+    of_update = trained.get("loss"), trained["metrics"], trained["examples"]
+    return SiteResult(site["name"], site["agent"], measured["metrics"], measured["examples"], *of_update)
 
 
 def progress_of(event: dict[str, Any], round: int) -> Progress | None:

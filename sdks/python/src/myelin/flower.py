@@ -74,7 +74,7 @@ class _Client:
             str(at) for at in range(len(task.tensors))
         ]:
             weights = dict(zip(task.tensors, weights.values(), strict=True))
-        return Update(weights, examples, metrics.get("train_loss", metrics.get("loss")))
+        return Update(weights, examples, metrics.get("train_loss", metrics.get("loss")), metrics)
 
     def evaluate(self, task: Task) -> Measurement:
         try:

@@ -12,10 +12,10 @@ from __future__ import annotations
 import logging
 import os
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from ._guard import Guard
-from ._swarm_loop import join, serve
+from ._swarm_loop import home_of, join, serve
 from ._swarm_tasks import Evaluate, Measurement, Task, Train, Update
 from ._swarm_worker import Worker
 from .digits import read_idx
@@ -41,6 +41,8 @@ async def work(
     epsilon: float | None = None,
     fellows: Sequence[str] = (),
     account: str | os.PathLike[str] | None = None,
+    per: Literal["site", "example"] = "site",
+    delta: float | None = None,
 ) -> None:
     """Joins the coordinator that has issued the token, and works until the training ends or this is
     cancelled. ``train`` and ``evaluate`` run in a thread unless they are coroutine functions.
@@ -54,9 +56,11 @@ async def work(
 
     The updates of a model of your own are masked and noised as the training asks. To rely less on the
     coordinator, demand secure aggregation with ``private``, a budget for all data of this worker with
-    ``epsilon``, and sums among workers that you trust with ``fellows``. The folder ``account`` keeps what
-    was spent, and the id by which others name this worker as their fellow, which is logged."""
-    guard = Guard(private, epsilon, fellows, account)
+    ``epsilon`` and ``delta``, and sums among workers that you trust with ``fellows``. With ``per="example"``,
+    that budget is for each example. The folder ``account`` keeps what was spent of it, and the id by which
+    others name this worker as their fellow, which is logged. Without one, each call has the whole budget,
+    and the agent's home records the total."""
+    guard = Guard(private, epsilon, fellows, account, per=per, delta=delta, record=home_of(agent))
     try:
         await guard.prepare()
         coordinator = await join(agent, token, patience)

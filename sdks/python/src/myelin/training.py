@@ -21,19 +21,22 @@ import logging
 import tempfile
 import weakref
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from . import _runtime
-from ._training_files import RoundFiles, WeightsFile, shapes_of, write_first
-from ._training_results import Progress, Round, progress_of, round_of
+from ._pieces import printable
+from ._training_aggregation import Aggregate, SiteUpdate, answer
+from ._training_files import RoundFiles, WeightsFile, shapes_of, weights_of, write_first
+from ._training_logs import logger_for
+from ._training_results import Progress, Round, SiteResult, progress_of, round_of
 from .errors import MyelinError
 
 if TYPE_CHECKING:
     import numpy as np
 
-__all__ = ["Progress", "Round", "Training"]
+__all__ = ["Progress", "Round", "SiteResult", "SiteUpdate", "Training"]
 
 log = logging.getLogger("myelin")
 
@@ -50,22 +53,28 @@ _ValuesFor = Callable[[int, Round | None], _Values | Awaitable[_Values]]
 class Training:
     """A training that runs as ``myelin learn start``.
 
-    ``weights`` are NumPy arrays or PyTorch tensors by name. With ``home``, the training is kept in that
-    folder, and goes on from there after a stop; it then gives the earlier rounds first. ``options`` are those
-    of the command, such as ``average="median"``, ``private=True`` or ``epsilon=8``.
+    ``weights`` are NumPy arrays or PyTorch tensors by name, or a module of PyTorch, whose parameters are
+    frozen if they need no gradient. With ``home``, the training is kept in that folder, and goes on from
+    there after a stop; it then gives the earlier rounds first. ``options`` are those of the command, such as
+    ``average="median"``, ``private=True``, ``epsilon=8`` or ``frozen=["encoder.*"]``. It needs a number of
+    ``workers``, who get tokens, or the names of standing ``sites`` and a ``program``.
 
     A round counts with ``quorum`` updates or more, and its workers have ``deadline`` seconds for a task. Each
     task carries ``values``, in which a list has one value for each round. A function in their place gets the
     number of a round and the result before it, and the round waits for what it returns.
+
+    ``aggregate`` replaces the mean: it gets the number of a round, the weights before it and the updates, and
+    returns the next weights. ``log_to`` is a ``SummaryWriter`` of TensorBoard or the module ``mlflow``.
 
     An error of the training is raised as :class:`MyelinError` by the loop over its rounds, or else at the end
     of the block."""
 
     def __init__(
         self,
-        weights: Mapping[str, Any],
+        weights: Mapping[str, Any] | Any,
         *,
-        workers: int,
+        workers: int | None = None,
+        sites: Sequence[str] = (),
         rounds: int = 10,
         home: str | Path | None = None,
         listen: str | None = None,
@@ -73,8 +82,15 @@ class Training:
         quorum: int | None = None,
         values: _Values | _ValuesFor | None = None,
         on_progress: Callable[[Progress], object] | None = None,
-        **options: str | float | bool | None,
+        aggregate: Aggregate | None = None,
+        log_to: Any = None,
+        **options: str | float | bool | Path | Sequence[str] | None,
     ) -> None:
+        if (workers is None) == (not sites):
+            raise TypeError("a training needs either workers or sites")
+        weights, frozen = weights_of(weights, options.get("epsilon") is not None)
+        self.__aggregate, self.__log = aggregate, None if log_to is None else logger_for(log_to)
+        self.__earlier = -1
         if not callable(values) and any("=" in name for name in values or ()):
             raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
         self.tokens: list[str] = []
@@ -85,7 +101,7 @@ class Training:
         self._home = Path(home or Path(self._scratch.name) / "training")
         self.__checkpoint = WeightsFile(self._home / _MODEL, self._types)
         self._first = Path(self._scratch.name) / _FIRST
-        write_first(self._first, weights)
+        write_first(self._first, weights, frozen)
         self.__files = RoundFiles(self._home if home else None, self._types)
         self.__values, self.__on_progress = values, on_progress
         self._options: dict[str, Any] = {
@@ -93,6 +109,8 @@ class Training:
             "rounds": rounds,
             "tokens": workers,
             "listen": listen,
+            "sites": (sites if isinstance(sites, str) else ",".join(sites)) or None,
+            "aggregate": aggregate is not None,
         }
         self._options |= {"wait": deadline, "min_agents": quorum, **options}
         self._process: asyncio.subprocess.Process | None = None
@@ -184,8 +202,9 @@ class Training:
         else:
             words += [f"--value={name}={_json(value)}" for name, value in (self.__values or {}).items()]
         for name, value in self._options.items():
-            if value is not None and value is not False:
-                words += [f"--{name.replace('_', '-')}", *([] if value is True else [str(value)])]
+            for one in value if isinstance(value, list | tuple) else [value]:
+                if one is not None and one is not False:
+                    words += [f"--{name.replace('_', '-')}", *([] if one is True else [str(one)])]
         return words
 
     def _model(self) -> str:
@@ -253,6 +272,9 @@ class Training:
             values = self.__values(line["round"], self.__last)
             values = await values if inspect.isawaitable(values) else values
             process.stdin.write(f"{_json(dict(values))}\n".encode())
+        elif line.get("event") == "aggregation-wanted" and self.__aggregate and process.stdin is not None:
+            await answer(line, self.__aggregate, self._types)
+            process.stdin.write(b"{}\n")
         elif line.get("event") == "listening":
             self.__files.remove_earlier()
         elif line.get("event") == "token":
@@ -260,6 +282,12 @@ class Training:
         elif event.get("kind") == "model-measured":
             self.__last = round_of(event, self.__files.take(event["round"]))
             self.__ungiven.append(self.__last)
+            if self.__log is not None and event["round"] > self.__earlier:
+                self.__log(self.__last)
+        elif event.get("kind") == "resumed":
+            self.__earlier = event["round"]
+        elif event.get("kind") == "warning":
+            log.warning("%s", printable(event["text"]))
         elif event.get("kind") == "round-started":
             self.__round = event["round"]
             log.info("round %d of %d begins", event["round"], event["rounds"])

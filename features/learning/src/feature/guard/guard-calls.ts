@@ -12,11 +12,13 @@ const headerBytesMax = 2 ** 20
 
 type Call =
   | ({ readonly call: 'begin'; readonly hasLastWeights?: boolean } & Omit<WholeTask, 'body'>)
+  | { readonly call: 'plan'; readonly parameters: WholeTask['parameters'] }
   | { readonly call: 'update'; readonly examples: number }
   | {
       readonly call: 'measure'
       readonly examples: number
       readonly metrics: Record<string, number>
+      readonly bounds?: Record<string, number>
     }
   | { readonly call: 'answer'; readonly kind: string; readonly coordinator: AgentId }
 
@@ -60,13 +62,15 @@ export async function answerGuardCalls(
 
 async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {
   switch (call.call) {
+    case 'plan':
+      return { ...(await guard.plan(call.parameters)), body: emptyBytes }
     case 'begin':
       guard.begin({ ...call, body })
       return { body: emptyBytes }
     case 'update':
       return await guard.update(body, call.examples)
     case 'measure':
-      return guard.measure(call.metrics, call.examples)
+      return await guard.measure(call.metrics, call.examples, call.bounds)
     case 'answer':
       return await guard.answer(call.kind, body, call.coordinator)
     default:

@@ -1,22 +1,33 @@
 // The guard of a worker as a process, which answers on its standard input and output.
 
+import { join } from 'node:path'
 import type { Logger } from '@myelin/base'
 import { fileStore, systemRandom } from '@myelin/base/system'
-import { usageError } from '@myelin/command'
+import { CliError, usageError } from '@myelin/command'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
+import { lockBeside } from '@myelin/storage'
 import type { TrainingHost } from '../host.ts'
+import { deltaOf } from '../learn/model-options.ts'
 import { orProgramGone } from '../swarm/parent.ts'
-import { positiveNumber } from '../swarm/privacy-options.ts'
+import { choiceOf, positiveNumber } from '../swarm/privacy-options.ts'
 import type { WorkerOptions } from '../swarm/work-on-training.ts'
 import { lockTraining } from '../training-folder.ts'
 import { answerGuardCalls } from './guard-calls.ts'
 
-type GuardOptions = Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'>
+/** Another guard holds the lock of an account only for one entry. */
+const accountWaitMs = 10_000
+
+interface GuardOptions extends Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'> {
+  readonly per: string | undefined
+  readonly delta: string | undefined
+  readonly record: string | undefined
+  readonly 'whole-plan': boolean
+}
 
 export async function serveGuard(options: GuardOptions, host: TrainingHost, stop: AbortSignal) {
   using program = orProgramGone(stop)
   const { signal } = program
-  const { home } = options
+  const { home, record } = options
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
   const link = { input: process.stdin, output: process.stdout, signal }
   await answerGuardCalls(link, async (resources) => {
@@ -30,14 +41,26 @@ export async function serveGuard(options: GuardOptions, host: TrainingHost, stop
     return {
       fellows,
       epsilon,
+      delta: deltaOf(options.delta),
+      per: choiceOf('per', options.per ?? 'site', ['site', 'example'] as const),
+      needsWholePlan: options['whole-plan'],
       isPrivate: options.private,
       random: systemRandom,
       // The program reads each answer to its end before it calls again.
       reusesMemory: true,
       signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
       store: home === undefined ? undefined : fileStore(home),
+      home: record === undefined ? undefined : fileStore(record),
+      lock: accountLock(home ?? record),
     }
   })
+}
+
+function accountLock(folder: string | undefined): (() => Disposable) | undefined {
+  if (folder === undefined) return undefined
+  const inUse = (cause: unknown) =>
+    new CliError('CLI_HOME', 'another process holds the privacy account', { cause })
+  return () => lockBeside(join(folder, 'privacy-account'), inUse, accountWaitMs)
 }
 
 /** The account may lie in the home of the worker's agent. The guard only signs with that identity, and needs no mail. */

@@ -16,6 +16,7 @@ import {
   whatStays,
 } from '../swarm/coordinate-training.ts'
 import type { TrainingLine } from '../swarm/events.ts'
+import { frozenNames } from './model-options.ts'
 import type { Steered } from './steering.ts'
 
 const firstName = 'first.safetensors'
@@ -26,6 +27,8 @@ export interface ModelTrainingOptions extends CoordinatorOptions {
   readonly home: string
   /** The file with the first weights. */
   readonly model: string
+  /** The values of `--frozen`. */
+  readonly frozen: readonly string[] | undefined
   readonly steered: Steered
 }
 
@@ -107,7 +110,10 @@ async function readFirst(options: ModelTrainingOptions, note: ModelTrainingParts
     const mend = `save it with safetensors, without NaN, and with at most ${most} weights`
     throw new CliError('CLI_INPUT', `${path} is not a usable model (${tensors.fault}); ${mend}`)
   }
-  const plan = await withStatedTies(options.steered.plan, path, file)
+  const { frozenIn } = await import('../../own-model/frozen.ts')
+  const named = frozenNames(options.frozen ?? [], [...tensors.value.keys()])
+  const frozen = [...new Set([...frozenIn(file), ...named])]
+  const plan = await withStatedTies({ ...options.steered.plan, frozen }, path, file)
   checkPlan(plan, tensors.value, systemRandom)
   return {
     plan,

@@ -119,9 +119,14 @@ export class LastingTraining {
         const plan = await withModelPrivacy(modelPlanOf(given), given)
         const note = (text: string) => this.#note(text)
         const { steering, program, output } = this.#options
-        using steered = await steer(plan, steering, { ...program, home, output })
+        using steered = await steer(plan, steering, {
+          ...program,
+          aggregates: given.aggregate === true,
+          home,
+          output,
+        })
         await coordinateModel(
-          { ...coordinator, ...noMesh, model: given.model, steered },
+          { ...coordinator, ...noMesh, model: given.model, frozen: given.frozen, steered },
           { ...parts, note },
         )
       } else {

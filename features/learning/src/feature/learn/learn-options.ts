@@ -11,7 +11,7 @@ import {
   wholeNumber,
 } from '../swarm/training-options.ts'
 import { tableTrainingOptions } from '../tables/table-plan.ts'
-import { boundOptions, boundsOf } from './bound-options.ts'
+import { controlsOf, modelOptions } from './model-options.ts'
 
 const { save: _save, 'two-servers': _twoServers, agents: _agents, ...shared } = trainingOptions
 
@@ -30,7 +30,7 @@ export const learnOptions = {
     describes:
       'Network to train, or a file with the first weights of your own (NAME.safetensors), which programs in Python train on their own data.',
   },
-  ...boundOptions,
+  ...modelOptions,
 } as const satisfies OptionSpecs
 
 type LearnSpecs = typeof learnOptions
@@ -88,13 +88,16 @@ export function modelPlanOf(given: LearnOptionValues): ModelPlan {
   if (isForWorkers)
     throw usageError(`--strategy ${strategy} does not work with your own model; leave it out`)
   const compression = compressionOf(given)
+  const rival = (['average', 'compress'] as const).find((name) => given[name] !== undefined)
+  if (given.aggregate === true && rival !== undefined)
+    throw usageError(`--aggregate does not work with --${rival}; leave one of them out`)
   return {
     ...(compression && { compression }),
     workers: wholeNumber('agents', given.agents ?? agentsByDefault, 1, 256) ?? 1,
     rounds: wholeNumber('rounds', given.rounds, 1, 1000) ?? 10,
     parameters: { ...(epochs !== undefined && { epochs }), ...(seed !== undefined && { seed }) },
     ...ruleOf(given.average),
-    ...boundsOf(given),
+    ...controlsOf(given),
     ...(strategy !== 'fedavg' && { strategy }),
   }
 }

@@ -12,9 +12,29 @@ export function progressTable({ results }: Pick<TrainingRecord, 'results'>): str
     ...[result.round, result.updates ?? '', result.bytes, new Date(result.endedMs).toISOString()],
     ...names.map((name) => metricOf(result, name) ?? ''),
   ])
-  return [['round', 'updates', 'bytes', 'ended', ...names.map(titleOf)], ...rows]
-    .map((row) => `${row.join(',')}\r\n`)
-    .join('')
+  return textOf([['round', 'updates', 'bytes', 'ended', ...names.map(titleOf)], ...rows])
+}
+
+/** One row for each figure that a worker has reported. */
+export function siteTable({ results }: Pick<TrainingRecord, 'results'>): string {
+  const rows = results.flatMap(({ round, sites = [] }) =>
+    sites.flatMap(({ agent, name, trained, measured }) => {
+      const rowsOf = (step: string, examples = 0, figures: object = {}) =>
+        Object.entries(figures).map(([metric, value]) => [
+          ...[round, titleOf(name), agent, step, examples, titleOf(metric), value],
+        ])
+      const loss = trained?.loss === undefined ? {} : { loss: trained.loss }
+      return [
+        ...rowsOf('train', trained?.examples, { ...trained?.metrics, ...loss }),
+        ...rowsOf('evaluate', measured?.examples, measured?.metrics),
+      ]
+    }),
+  )
+  return textOf([['round', 'worker', 'agent', 'step', 'examples', 'metric', 'value'], ...rows])
+}
+
+function textOf(rows: readonly (readonly unknown[])[]): string {
+  return rows.map((row) => `${row.join(',')}\r\n`).join('')
 }
 
 /**

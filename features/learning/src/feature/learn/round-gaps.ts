@@ -21,6 +21,7 @@ export function gapNotes(record: TrainingRecord, line: TrainingLine): string[] {
     const mend = 'give the first weights as 32-bit floats'
     return [`most changes of ${tensor} are too small for ${swarm.type}, and are lost; ${mend}`]
   }
+  if (swarm.kind === 'warning') return [printable(swarm.text, 4 * reasonLengthMax)]
   if (swarm.kind === 'round-repeated')
     return [printable(`round ${swarm.round} begins again: ${swarm.reason}`, reasonLengthMax)]
   if (swarm.kind === 'budget-spent')

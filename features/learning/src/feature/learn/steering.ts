@@ -46,7 +46,7 @@ export interface ProgramLink {
 
 export interface Steered extends Disposable {
   readonly plan: ModelPlan
-  readonly hooks: Pick<TrainingOptions, 'valuesFor' | 'onRound' | 'end'>
+  readonly hooks: Pick<TrainingOptions, 'valuesFor' | 'onRound' | 'end' | 'aggregate'>
 }
 
 interface SteeringValues {
@@ -94,10 +94,15 @@ function namedValues(word: string): [string, readonly string[]] {
 export async function steer(
   plan: ModelPlan,
   { waitSeconds, quorum, values = {} }: Steering = {},
-  program: ProgramLink & { readonly home: string; readonly output: Output },
+  program: ProgramLink & {
+    readonly home: string
+    readonly output: Output
+    readonly aggregates: boolean
+  },
 ): Promise<Steered> {
   const { modelCheckpointPath } = await import('../../own-model/model-checkpoint.ts')
-  const { isAttached, asksValues, roundsFolder, home, output } = program
+  const { isAttached, asksValues, aggregates, roundsFolder, home, output } = program
+  const { askingProgram } = await import('./own-aggregation.ts')
   const listed = (round: number): object =>
     Object.fromEntries(
       Object.entries(values).map(([name, all]) => [
@@ -106,7 +111,10 @@ export async function steer(
       ]),
     )
   for (let round = 1; round <= plan.rounds; round += 1) valueParameters(listed(round))
-  const input = isAttached || asksValues ? new ProgramInput(output, asksValues) : undefined
+  const asks = asksValues || aggregates
+  const input = isAttached || asks ? new ProgramInput(output, asks) : undefined
+  const askValues = (round: number) =>
+    input?.ask({ event: 'values-wanted', round }, `the values of round ${round}`)
   const onRound: Steered['hooks']['onRound'] = ({ round }) =>
     keepRound(join(home, modelCheckpointPath), roundsFolder!, round)
   return {
@@ -117,8 +125,9 @@ export async function steer(
     },
     hooks: {
       valuesFor: async (round) =>
-        ({ ...listed(round), ...(asksValues && (await input?.ask(round))) }) as TaskParameters,
+        ({ ...listed(round), ...(asksValues && (await askValues(round))) }) as TaskParameters,
       ...(roundsFolder !== undefined && { onRound }),
+      ...(aggregates && { aggregate: askingProgram(home, input!) }),
       ...(input && { end: input.end }),
     },
     [Symbol.dispose]: () => input?.[Symbol.dispose](),

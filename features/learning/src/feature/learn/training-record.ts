@@ -8,7 +8,8 @@ import { shellWord, utf8Encode } from '@myelin/base'
 import { isProcessRunning, processStart, writeFileAtomic } from '@myelin/base/system'
 import { CliError, type OptionSpecs } from '@myelin/command'
 import type { SwarmPlan } from '../../digits/plan.ts'
-import type { ModelEvent, RoundGaps } from '../../own-model/model-events.ts'
+import type { ModelEvent, RoundGaps, SiteFigures } from '../../own-model/model-events.ts'
+import { withRecentSites } from '../../own-model/site-figures.ts'
 import type { SwarmEvent } from '../../rounds/events.ts'
 import type { TrainingLine } from '../swarm/events.ts'
 import { type Activity, resumedActivity } from './activity.ts'
@@ -28,6 +29,7 @@ export const trainingHomeOption = {
 export const recordName = 'training.json'
 /** A training that runs writes its record at least so often. */
 export const heartbeatMs = 5_000
+const warningsMax = 5
 const silentMsMax = 4 * heartbeatMs
 
 export interface TrainingWorker {
@@ -54,6 +56,8 @@ export interface MeasuredRound {
   readonly endedMs: number
   /** Only in a round that lacks a worker. */
   readonly missing?: RoundGaps
+  /** Of the latest rounds of your own model, unless it is private. */
+  readonly sites?: readonly SiteFigures[]
 }
 
 export interface OwnWork {
@@ -95,6 +99,8 @@ export interface TrainingRecord {
   results: MeasuredRound[]
   /** How much may be known about one example so far. */
   epsilon?: number
+  /** What was said about the plan before its first round. */
+  warnings?: readonly string[]
   /** For the dashboard. Earlier versions wrote none. */
   activity?: Activity
   /** Only in the record of a worker, which knows neither the rounds nor the other workers. */
@@ -122,7 +128,10 @@ function withNumbers(result: MeasuredRound): MeasuredRound {
 }
 
 /** Workers choose the names, and a round may lack one that every object has, such as `constructor`. */
-export function metricOf({ metrics }: MeasuredRound, name: string): number | undefined {
+export function metricOf(
+  { metrics }: Pick<MeasuredRound, 'metrics'>,
+  name: string,
+): number | undefined {
   return Object.hasOwn(metrics, name) ? metrics[name] : undefined
 }
 
@@ -229,15 +238,25 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       return true
     }
     case 'model-measured': {
-      const { round, updates, metrics, bytes, missing, loss } = event
+      const { round, updates, metrics, bytes, missing, loss, sites } = event
       const result = { round, updates, metrics, bytes, endedMs: Date.now() }
       addResult(record, {
         ...result,
         ...(loss !== undefined && { loss }),
         ...(missing && { missing }),
+        ...(sites && { sites }),
       })
+      record.results = withRecentSites(record.results)
       return true
     }
+    case 'warning':
+      // Later ones are about workers, and the results have those.
+      if (record.state === 'waiting')
+        record.warnings = [...new Set([...(record.warnings ?? []), event.text])].slice(
+          0,
+          warningsMax,
+        )
+      return true
     default:
       return false
   }

@@ -4,9 +4,10 @@
 import { shellWord } from '@myelin/base'
 import { alignColumns, chartLines, printable, shortenIds } from '@myelin/command'
 import { gapSummary } from './round-gaps.ts'
-import { metricOf, stateOf, type TrainingRecord } from './training-record.ts'
+import { type MeasuredRound, metricOf, stateOf, type TrainingRecord } from './training-record.ts'
 
 const barCells = 12
+const warningLengthMax = 600
 
 /** The number by which a training is judged: the accuracy if there is one, and otherwise the loss. */
 export function mainMetric({ results }: Pick<TrainingRecord, 'results'>): string | undefined {
@@ -28,6 +29,13 @@ export function shownMetric(name: string, value: number): string {
   return `${printable(name, 40)} ${formatMetric(name, value)}`
 }
 
+/** What one worker has measured in a round, or a dash. */
+export function siteMetric(result: MeasuredRound | undefined, agent: string, name: string): string {
+  const measured = result?.sites?.find((site) => site.agent === agent)?.measured
+  const value = measured && metricOf(measured, name)
+  return value === undefined ? '-' : formatMetric(name, value)
+}
+
 export function trainingLines(
   record: TrainingRecord,
   home: string,
@@ -36,6 +44,7 @@ export function trainingLines(
   const { results, workers } = record
   const metric = mainMetric(record)
   const lacking = results.at(-1)?.missing?.reasons ?? {}
+  const hasSites = metric !== undefined && results.at(-1)?.sites !== undefined
   const rows = workers.map(({ name, agent, state, progress, transfer, updates }) => {
     const full = Math.round(progress * barCells)
     const bar = `${'█'.repeat(full)}${'·'.repeat(barCells - full)}`
@@ -45,17 +54,19 @@ export function trainingLines(
     const shown = isDone ? 'done' : now
     // In a private training, the coordinator learns only how many there are.
     const counted = record.options.private === true ? '-' : String(updates)
-    return [printable(name, 24), shortenIds(agent), shown, counted]
+    const own = hasSites ? [siteMetric(results.at(-1), agent, metric)] : []
+    return [printable(name, 24), shortenIds(agent), shown, counted, ...own]
   })
+  const titles = ['WORKER', 'AGENT', 'STATE', 'UPDATES']
+  if (hasSites) titles.push(printable(metric, 24).toUpperCase())
   const values = metric === undefined ? [] : results.map((result) => metricOf(result, metric) ?? 0)
   const ends = [`round ${results[0]?.round}`, `${results.at(-1)?.round}`] as const
   const format = (value: number) => formatMetric(metric ?? '', value)
   return [
     headline(record, home),
+    ...(record.warnings ?? []).map((text) => `warning: ${printable(text, warningLengthMax)}`),
     ...gapSummary(record),
-    ...(rows.length === 0
-      ? []
-      : ['', ...alignColumns([['WORKER', 'AGENT', 'STATE', 'UPDATES'], ...rows])]),
+    ...(rows.length === 0 ? [] : ['', ...alignColumns([titles, ...rows])]),
     ...(values.length < 2 ? [] : ['', ...chartLines(values, { format, ends, columns })]),
   ]
 }

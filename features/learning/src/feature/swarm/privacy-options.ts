@@ -14,7 +14,7 @@ export const privacyOptions = {
     kind: 'text',
     value: 'E',
     describes:
-      'Add noise, so that little can be learned about any one example: (E, 1e-5)-differential privacy, such as 8. For your own model, it hides all data of a worker.',
+      'Add noise, so that little can be learned about any one example: (E, 1e-5)-differential privacy, such as 8. For your own model, it hides all data of a worker, unless --per says otherwise.',
   },
   noise: {
     kind: 'text',

@@ -5,7 +5,7 @@ import { utf8Encode } from '@myelin/base'
 import { CliError, defineCommand, usageError } from '@myelin/command'
 import { networkName } from '../../learn/lasting-training.ts'
 import { progressPicture } from '../../learn/progress-picture.ts'
-import { progressTable } from '../../learn/progress-table.ts'
+import { progressTable, siteTable } from '../../learn/progress-table.ts'
 import type { TableEnding } from '../../learn/table-exports.ts'
 import {
   readRecord,
@@ -33,12 +33,20 @@ export const learnExport = defineCommand({
     'The ending of the file says what it gets: .safetensors the trained weights, for PyTorch and others; .onnx the model for ONNX Runtime; .html the report of a training on tables; .svg a chart of the progress; .csv the figures of each round.',
     'This also works while the training runs, but a training on tables has its model and its report only at its end.',
   ],
-  options: { ...trainingHomeOption },
+  options: {
+    ...trainingHomeOption,
+    'by-site': {
+      kind: 'flag',
+      describes: 'For .csv: the figures of each worker, and not the means.',
+    },
+  },
   operands: { file: { describes: 'A new file, such as digits.safetensors or progress.svg.' } },
   examples: ['myelin learn export digits.safetensors', 'myelin learn export progress.svg'],
   run: async ({ operands, options, output }) => {
     const { file } = operands
-    const write = writers[extname(file).toLowerCase()]
+    const ending = extname(file).toLowerCase()
+    if (options['by-site'] && ending !== '.csv') throw usageError('--by-site needs a .csv file')
+    const write = options['by-site'] ? readSites : writers[ending]
     if (write === undefined) {
       const endings = Object.keys(writers).join(', ')
       throw usageError(`the ending of ${JSON.stringify(file)} is unknown; use one of ${endings}`)
@@ -51,6 +59,13 @@ export const learnExport = defineCommand({
     return 0
   },
 })
+
+function readSites(record: TrainingRecord): Uint8Array {
+  if (record.results.some(({ sites }) => sites !== undefined)) return utf8Encode(siteTable(record))
+  const why =
+    'only a finished round of your own model has them, unless the training hides its workers'
+  throw new CliError('CLI_INPUT', `there are no figures of single workers; ${why}`)
+}
 
 function unlessTables(ending: TableEnding, write: Writer): Writer {
   return async (record, home) => {

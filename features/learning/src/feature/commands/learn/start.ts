@@ -7,9 +7,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { shellWord } from '@myelin/base'
 import { CliError, type DefineCommand, defineCommand, usageError } from '@myelin/command'
 import type { TrainingHost } from '../../host.ts'
-import { refuseBounds } from '../../learn/bound-options.ts'
 import { LastingTraining } from '../../learn/lasting-training.ts'
 import { givenOptions, isOwnModel, learnOptions } from '../../learn/learn-options.ts'
+import { refuseModelOptions } from '../../learn/model-options.ts'
 import { steeringOf, steeringOptions } from '../../learn/steering.ts'
 import {
   readRecordIfAny,
@@ -117,7 +117,7 @@ export const learnStart = define({
       sitesMin,
       waitMs: wait && 1000 * wait,
     })
-    if (!isOwnModel(given.model)) refuseBounds(given)
+    if (!isOwnModel(given.model)) refuseModelOptions(given)
     await mkdir(home, { recursive: true, mode: 0o700 })
     await training.run()
     return 0

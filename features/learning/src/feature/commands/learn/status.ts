@@ -34,13 +34,14 @@ export const learnStatus = defineCommand({
       }
       block?.end()
     }
-    const { results, rounds, workers, epsilon, startedMs, updatedMs } = record
+    const { results, rounds, workers, epsilon, warnings, startedMs, updatedMs } = record
     const document = {
       state: stateOf(record),
       rounds,
       results,
       workers,
       ...(epsilon !== undefined && { epsilon }),
+      ...(warnings && { warnings }),
       startedMs,
       updatedMs,
     }
