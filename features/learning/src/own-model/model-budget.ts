@@ -7,7 +7,7 @@ import type { ModelPrivacy } from './model-events.ts'
 /** The δ of a budget for your own model, unless it names another. */
 export const modelDelta = 1e-5
 
-/** All measurements alone would cost this share of ε. Losses add up as squares, so the training gets about 3 % more noise. */
+/** All measurements alone would cost this share of ε. Losses add up as squares, so the training gets 1 to 2 % more noise. */
 const metricShare = 0.2
 
 export type TaskPrivacy = Pick<ModelPrivacy, 'clip' | 'noise' | 'examples'>

@@ -22,7 +22,7 @@ const noiseBits = 16
 /** A sum is read in pieces of so many numbers, which stay in the cache of the processor. */
 const pieceLength = 4_096
 
-interface ChangedModel {
+export interface ChangedModel {
   /** Their values are within the range of the types that they have in the model. */
   readonly tensors: Tensors
   /** Names a tensor that would have left that range. */

@@ -14,11 +14,14 @@ export const modelCheckpointPath = 'model.safetensors'
 
 const roundsKey = 'myelin.rounds'
 const workersKey = 'myelin.workers'
+const unitKey = 'myelin.sum-unit'
 
 interface Progress {
   readonly rounds: readonly ModelRound[]
   /** Earlier versions have stored none. */
   readonly members: readonly Member[]
+  /** That of the next sum of 32 bits. */
+  readonly sumUnit?: number | undefined
 }
 
 /** With `putParts`, a checkpoint needs no copy of the weights. It must not keep the parts. */
@@ -29,12 +32,17 @@ export interface CheckpointStore extends Store {
 export async function saveModel(
   store: CheckpointStore,
   model: GlobalModel,
-  { rounds, members }: Progress,
+  { rounds, members, sumUnit }: Progress,
 ): Promise<void> {
   const workers = JSON.stringify(
     members.map(({ agent, name, tookMs }) => ({ agent, name, tookMs })),
   )
-  const metadata = { format: 'pt', [roundsKey]: JSON.stringify(rounds), [workersKey]: workers }
+  const metadata = {
+    format: 'pt',
+    [roundsKey]: JSON.stringify(rounds),
+    [workersKey]: workers,
+    ...(sumUnit && { [unitKey]: String(sumUnit) }),
+  }
   if (store.putParts === undefined)
     return await store.put(modelCheckpointPath, await model.encode(metadata))
   const parts = safetensorsParts(Object.fromEntries(model.tensors), metadata)
@@ -50,7 +58,11 @@ export async function loadModel(
   const file = await store.get(modelCheckpointPath)
   if (file === undefined) return undefined
   const weights = decodeSafetensors(file)
-  const { [roundsKey]: text, [workersKey]: workers = '[]' } = safetensorsMetadata(file)
+  const {
+    [roundsKey]: text,
+    [workersKey]: workers = '[]',
+    [unitKey]: unit,
+  } = safetensorsMetadata(file)
   if (!weights.ok || text === undefined) return undefined
   if (differenceOf(weights.value, first) !== undefined) return undefined
   const rounds = (JSON.parse(text) as ModelRound[]).map((result) => {
@@ -59,5 +71,10 @@ export async function loadModel(
     if (usable.length < all.length) logger?.log('warn', 'metric-skipped', { round: result.round })
     return { ...result, metrics: Object.fromEntries(usable) }
   })
-  return { tensors: weights.value, rounds, members: JSON.parse(workers) }
+  return {
+    tensors: weights.value,
+    rounds,
+    members: JSON.parse(workers),
+    sumUnit: Number(unit) || undefined,
+  }
 }

@@ -148,6 +148,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     this.#check.skip(saved?.members ?? [])
     await this.#model.open(saved?.tensors)
     this.#rounds = saved?.rounds ?? []
+    if (plan.sumBits === 32) this.#steps.sumUnit = saved?.sumUnit
     this.#workers.roster.restore(saved?.members ?? [])
     this.#workers.isResuming = saved !== undefined
     return saved !== undefined
@@ -216,7 +217,11 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   save(): Promise<void> {
     const { members } = this.#workers.roster
     this.#workers.isResuming = false
-    return saveModel(this.#options.store, this.#model, { rounds: this.#rounds, members })
+    return saveModel(this.#options.store, this.#model, {
+      rounds: this.#rounds,
+      members,
+      sumUnit: this.#steps.sumUnit,
+    })
   }
 
   async announce(result: ModelRound): Promise<void> {

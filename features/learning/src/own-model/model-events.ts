@@ -33,6 +33,8 @@ export interface ModelPlan {
   readonly weightMax?: number
   /** Whether the coordinator learns only sums over three workers or more. It excludes `rule` and both bounds. */
   readonly isPrivate?: boolean
+  /** With 32, masked updates after the first round are half as long, and changes have a much lower bound. */
+  readonly sumBits?: 32 | 64
   /** With a budget for whole workers, all weigh the same, integers stay as they are, and nothing is measured. */
   readonly privacy?: ModelPrivacy
   /** Lists of names that are one weight. They get their mean after each round with `privacy`, whose noise would part them. */

@@ -6,6 +6,7 @@ import { aggregationMembersMin } from '../limits.ts'
 import { demandDefences } from '../rounds/defences.ts'
 import { checkFrozen } from './frozen.ts'
 import type { Tensors } from './model.ts'
+import { hidesWorkers } from './model-budget.ts'
 import { bitsOf, modelCompressions } from './model-compression.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import { checkTies } from './model-ties.ts'
@@ -44,6 +45,11 @@ export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): voi
   )
   check(serverRate > 0 && Number.isFinite(serverRate), 'the server rate must be above 0')
   check(noiseRatioMax > 0, 'the bound on the noise must be above 0')
+  const { sumBits = 64 } = plan
+  check(sumBits === 32 || sumBits === 64, 'a masked sum can have 32 or 64 bits')
+  const isNarrowUsable = isPrivate === true && !hidesWorkers(privacy)
+  const needs = 'a private training without noise for whole workers'
+  check(sumBits === 64 || isNarrowUsable, `a sum of 32 bits needs ${needs}`)
   if (compression === undefined) return
   const names = Object.keys(modelCompressions).join(', ')
   check(bitsOf(compression) !== undefined, `your own model can be compressed with ${names}`)

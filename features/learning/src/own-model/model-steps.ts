@@ -14,6 +14,7 @@ import { examplesOfSum, withSum } from './model-change.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import type { ModelWorkers, RoundInput } from './model-workers.ts'
+import { narrowLength, readNarrowSum, unitFor } from './narrow-sum.ts'
 import { RoundUpdates, type WorkerUpdate } from './round-updates.ts'
 import type { Figures } from './site-figures.ts'
 import { UnnamedFiles } from './transfer/unnamed-file.ts'
@@ -50,6 +51,8 @@ export class ModelSteps implements AsyncDisposable {
   readonly #options: StepsOptions
   readonly #disk: UnnamedFiles
   readonly #means = new MetricMeans()
+  /** Set once a sum of 32 bits can be scaled by the examples of an earlier round. */
+  sumUnit: number | undefined
 
   constructor(workers: ModelWorkers, options: StepsOptions) {
     this.#workers = workers
@@ -104,7 +107,9 @@ export class ModelSteps implements AsyncDisposable {
 
   async #trainMasked(input: RoundInput, keepPayment: () => void): Promise<Trained> {
     const model = input.model.trained
-    const step = await this.#workers.step(input, new HeldResults('train'))
+    const { sumUnit } = this
+    const values = { ...input.values, ...(sumUnit && { sumUnit }) }
+    const step = await this.#workers.step({ ...input, values }, new HeldResults('train'))
     const tooFew = { step, fault: 'has too few updates for a masked sum' }
     const lack = step.counted.size < aggregationMembersMin ? tooFew.fault : this.#lackOf(step)
     if (lack !== undefined) {
@@ -113,19 +118,23 @@ export class ModelSteps implements AsyncDisposable {
     }
     const isNoisy = hidesWorkers(this.#plan.privacy)
     const weights = countOf(model)
-    const sum = await this.#workers.sum(input.model, step, weights + 1, changeWidth(weights))
+    const [length, width] = sumUnit ? [narrowLength(model), 1] : [weights + 1, changeWidth(weights)]
+    const sum = await this.#workers.sum(input.model, step, length, width)
     const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
-    const examples = examplesOfSum(sum.value, model)
+    const { examples, changed } = sumUnit
+      ? readNarrowSum(model, sum.value, sumUnit)
+      : { examples: examplesOfSum(sum.value, model), changed: withSum(model, sum.value) }
     const most = isNoisy ? step.counted.size : Number.MAX_SAFE_INTEGER
     if (!(Number.isInteger(examples) && examples >= step.counted.size && examples <= most))
       return spoiled('its number of examples is impossible')
-    const { tensors, beyond } = await inTurns(withSum(model, sum.value), this.#options)
+    const { tensors, beyond } = await inTurns(changed, this.#options)
     // Only noise can carry an honest mean beyond the range of its type.
     if (beyond !== undefined && !isNoisy) return spoiled(`${theTensor(beyond)} is beyond its type`)
     const fault = this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
     await this.#combine(input, [{ update: tensors, examples }], sum.value.buffer as ArrayBuffer)
+    if (this.#plan.sumBits === 32) this.sumUnit = unitFor(examples)
     return { step }
   }
 

@@ -47,6 +47,7 @@ import {
   withChange,
 } from './model-change.ts'
 import { ownUpdate, readUpdate } from './model-update.ts'
+import { toNarrowWords } from './narrow-sum.ts'
 import { valuesOf, withValues } from './tensor-values.ts'
 import {
   acceptedPrivacy,
@@ -82,6 +83,8 @@ interface Begun {
   /** Only if the result goes into a masked sum. */
   readonly digest: Uint8Array | undefined
   readonly privacy: TaskPrivacy | undefined
+  /** Only for a sum of 32 bits. */
+  readonly unit: number | undefined
 }
 
 interface Held {
@@ -97,6 +100,7 @@ export class UpdateGuard implements Disposable {
   #begun: Begun | undefined
   #held: Held | undefined
   #spare: Float64Array | undefined
+  #spareWords: Uint32Array | undefined
   /** The weights of a measurement are those of the next round too. */
   readonly #hashed = new WeakMap<Uint8Array, Sha256Prefix>()
 
@@ -132,13 +136,14 @@ export class UpdateGuard implements Disposable {
       throw refusal('a measurement would have no noise')
     const model = decodeSafetensors(task.body)
     if (!model.ok) throw refusal(`the weights of a task cannot be read (${model.fault})`)
-    const frozen = frozenIn(task.body)
+    const [frozen, { sumUnit }] = [frozenIn(task.body), task.parameters]
     this.#begun = {
       model: trainedPart(model.value, frozen),
       frozen,
       kind: task.kind,
       digest: isMasked ? digestOf(task, this.#hash(task.body)) : undefined,
       privacy,
+      unit: typeof sumUnit === 'number' && sumUnit >= 1 ? sumUnit : undefined,
     }
     return true
   }
@@ -146,7 +151,7 @@ export class UpdateGuard implements Disposable {
   /** Takes the trained weights as a safetensors file. */
   async update(file: Uint8Array, claimed: number): Promise<Release> {
     const begun = this.#take('train')
-    const { model, digest, privacy } = begun
+    const { model, digest, privacy, unit } = begun
     const noisy = hidesWorkers(privacy) ? privacy : undefined
     const trained = noisy ? this.#fitting(file, begun) : checked(file, begun, claimed)
     const examples = noisy ? 1 : claimed
@@ -155,6 +160,14 @@ export class UpdateGuard implements Disposable {
       await pay()
       return { action: 'update', body: file, examples }
     }
+    if (examples === 0) return { action: 'held', body: encodeNames(undefined) }
+    if (digest !== undefined && unit !== undefined && noisy === undefined)
+      return this.#hold(digest, async ({ members }, mask) => {
+        await pay()
+        const words = toNarrowWords(trained, model, { unit, examples, members }, this.#spareWords)
+        if (this.#parts.reusesMemory === true) [this.#spare, this.#spareWords] = [undefined, words]
+        return mask(words, 1)
+      })
     const change = changeOf(trained, model, this.#spare)
     if (this.#parts.reusesMemory === true) this.#spare = change
     if (noisy && !clipChange(change, model, noisy.clip))
@@ -173,13 +186,10 @@ export class UpdateGuard implements Disposable {
       ])
       return { action: 'update', body: encodeSafetensors(Object.fromEntries(narrow)), examples }
     }
-    if (examples === 0) return { action: 'held', body: encodeNames(undefined) }
-    const masked: Held['masked'] = async ({ members, noiseShare }, mask) => {
+    return this.#hold(digest, async ({ members, noiseShare }, mask) => {
       await blur(quorumOf(members), noiseShare)
       return mask(changeToWords(change, model, { examples, members }), changeWidth(countOf(model)))
-    }
-    this.#held = { digest, masked }
-    return { action: 'held', body: encodeNames([]) }
+    })
   }
 
   /**
@@ -244,6 +254,11 @@ export class UpdateGuard implements Disposable {
     this.#steps[Symbol.dispose]()
     this.#begun = undefined
     this.#held = undefined
+  }
+
+  #hold(digest: Uint8Array, masked: Held['masked']): Release {
+    this.#held = { digest, masked }
+    return { action: 'held', body: encodeNames([]) }
   }
 
   async #pay(privacy: TaskPrivacy | undefined, tasks: Partial<TaskCounts>, share: number) {

@@ -1,6 +1,6 @@
 // What each worker can do, by what it says when it registers: a version, and maybe some random bytes that name
 // its present start. A worker that names it keeps its results, so it does a task only once in each start.
-// A byte after those says that it answers to a plan, and knows frozen tensors and noise for each example.
+// A byte after those says that it answers to a plan, and knows frozen tensors, sums of 32 bits and noise for each example.
 
 import { emptyBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -22,12 +22,12 @@ export function knowsPlans(metadata: Uint8Array): boolean {
 /** Says why a worker cannot take part. `refusal` is why an update of it was refused, if one was. */
 export function objectionTo(
   metadata: Uint8Array,
-  { isPrivate, privacy, frozen = [] }: ModelPlan,
+  { isPrivate, privacy, frozen = [], sumBits }: ModelPlan,
   { fileBytes, refusal }: { readonly fileBytes: number; readonly refusal: string | undefined },
 ): string | undefined {
   const [version = 1] = metadata
   const isHidden = isPrivate === true || privacy !== undefined
-  const isNewer = frozen.length > 0 || privacy?.examples !== undefined
+  const isNewer = frozen.length > 0 || sumBits === 32 || privacy?.examples !== undefined
   if (isHidden && (version < hidingVersion || (isNewer && !knowsPlans(metadata))))
     return 'this training hides the updates of your own model; upgrade this worker'
   // Such a worker stops at a refusal, and comes again only after its user has mended it.

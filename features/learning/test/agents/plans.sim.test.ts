@@ -268,3 +268,33 @@ test(
     await assert.rejects(scene.finish(minuteMs), /refused before round 1.*needs a worker in Python/)
   },
 )
+
+test(
+  'sums of 32 bits halve the updates, and a restart makes no site train again',
+  slow,
+  async (t) => {
+    const scene = new VirtualTraining(t)
+    const first = modelOfShapes({ w: [1_100_000], running_var: [8] }, () => 0)
+    await scene.coordinate({
+      model: first,
+      plan: { workers: 3, rounds: 3, isPrivate: true, sumBits: 32 },
+    })
+    let trained = 0
+    for (const site of [adding(0.001, 5_000), adding(-0.002, 3_000), adding(0.0155, 2_000)])
+      await scene.work({
+        train: async (task) => {
+          trained += 1
+          await scene.pause(20_000)
+          return site.train(task)
+        },
+      })
+    const { model: last, rounds } = await scene.finish(hourMs, async () => {
+      while (trained < 9) await scene.pause(1_000)
+      await scene.restart(1_000)
+    })
+    assert.ok(last.weights.every((weight) => Math.abs(weight - 0.009) < 1e-7))
+    // 4 bytes go down for each weight, and 8 or 4 come up.
+    assert.ok(Math.abs(rounds[2]!.bytes / rounds[1]!.bytes - 8 / 12) < 0.02)
+    assert.equal(trained, 9)
+  },
+)

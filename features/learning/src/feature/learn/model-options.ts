@@ -3,6 +3,7 @@
 import { type OptionSpecs, usageError } from '@myelin/command'
 import { deltaMin } from '../../limits.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
+import { choiceOf } from '../swarm/privacy-options.ts'
 import { wholeNumber } from '../swarm/training-options.ts'
 
 export const modelOptions = {
@@ -33,6 +34,13 @@ export const modelOptions = {
     value: 'X',
     describes:
       'For your own model: the learning rate of the coordinator (default 1, or that of the strategy).',
+  },
+  'sum-bits': {
+    kind: 'text',
+    value: 'N',
+    values: ['32', '64'],
+    describes:
+      'For your own model with --private: 32 halves a masked update, and bounds the change of a weight in a round (default 64).',
   },
   aggregate: {
     kind: 'flag',
@@ -82,6 +90,7 @@ export function controlsOf(given: ModelOptionValues): Partial<ModelPlan> {
     ...(weightMax && { weightMax }),
     ...(serverRate && { serverRate }),
     ...(sample && { sample }),
+    ...(choiceOf('sum-bits', given['sum-bits'] ?? '64', ['32', '64']) === '32' && { sumBits: 32 }),
   }
 }
 
