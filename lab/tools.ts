@@ -243,6 +243,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/resnet/main.ts',
       summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',
     },
+    'example-privacy': {
+      file: 'lab/trials/example-privacy/main.ts',
+      summary: 'hide each example of MNIST at three sites, beside Opacus on the pooled data',
+    },
     'language-model': {
       file: 'lab/trials/language-model.ts',
       summary: 'train adapters for distilgpt2 at three agents, over the office link',

@@ -1,7 +1,8 @@
 // A Python with the large libraries that trials of learning compare with. It is installed on first use.
 
+import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toolsFolder } from '@myelin/testkit'
 import {
@@ -37,4 +38,15 @@ export function pythonWith(
     writeFileSync(mark, '')
   }
   return python
+}
+
+/** Runs the samples in Python of a guide in `folder`, and compares what they print. */
+export function checkSamples(guide: string, folder: string, run: (...words: string[]) => string) {
+  const text = readFileSync(join(import.meta.dirname, `../../docs/guides/${guide}.md`), 'utf8')
+  const samples = [...text.matchAll(/^```python\n(.*?)^```/gms)]
+  assert.ok(samples.length > 0, guide)
+  for (const [, code = ''] of samples) {
+    const printed = run('-c', `import os; os.chdir(${JSON.stringify(folder)})\n${code}`)
+    assert.deepEqual(printed.trim().split('\n'), code.match(/(?<=# prints: ).*/g), guide)
+  }
 }

@@ -7,12 +7,12 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { environment } from '../../sdks/compliance/environment.ts'
 import { openScene } from '../bench/split-model/open-scene.ts'
-import { pythonWithTransformers } from './science-python.ts'
+import { checkSamples, pythonWithTransformers } from './science-python.ts'
 
 const python = pythonWithTransformers()
 const root = join(import.meta.dirname, '../..')
@@ -40,15 +40,7 @@ run(
   'tests.test_stages_training',
 )
 run('-m', 'unittest', 'tests.test_split_generation', 'tests.test_split_training')
-for (const page of ['language-models', 'split-models']) {
-  const text = readFileSync(join(root, `docs/guides/${page}.md`), 'utf8')
-  const samples = [...text.matchAll(/^```python\n(.*?)^```/gms)]
-  assert.ok(samples.length > 0, page)
-  for (const [, code = ''] of samples) {
-    const printed = run('-c', `import os; os.chdir(${JSON.stringify(folder.path)})\n${code}`)
-    assert.deepEqual(printed.trim().split('\n'), code.match(/(?<=# prints: ).*/g), page)
-  }
-}
+for (const page of ['language-models', 'split-models']) checkSamples(page, folder.path, run)
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)
 assert.match(said, /^same tokens: True$/m)

@@ -155,6 +155,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     after: 'language-model',
     minutes: 4,
   },
+  'example-privacy': {
+    summary: 'MNIST with privacy for each example at three sites, beside Opacus and dp-accounting',
+    ...tool('example-privacy'),
+    after: 'split-model',
+    minutes: 8,
+    weight: 2,
+  },
   'split-chat': {
     summary: 'SmolLM2 in three stages of the command, behind the chat API that the AI SDK calls',
     ...tool('split-chat'),

@@ -10,7 +10,7 @@ const acceptedSkips: readonly { readonly reason: RegExp; readonly why: string }[
   },
   {
     reason:
-      /^(?:torch or safetensors for Python|torch, transformers or|Python lacks (?:torch|transformers|peft and torch|torch or opacus)$)/,
+      /^(?:torch or safetensors for Python|torch, transformers or|Python lacks (?:torch|transformers|peft and torch|torch or opacus|torch, tensorboard or mlflow)$)/,
     why: 'PyTorch from PyPI brings gigabytes of CUDA',
   },
   {
