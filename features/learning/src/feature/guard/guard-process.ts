@@ -6,18 +6,19 @@ import { fileStore, systemRandom } from '@myelin/base/system'
 import { CliError, usageError } from '@myelin/command'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
-import type { TrainingHost } from '../host.ts'
+import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { deltaOf } from '../learn/model-options.ts'
 import { orProgramGone } from '../swarm/parent.ts'
 import { choiceOf, positiveNumber } from '../swarm/privacy-options.ts'
 import type { WorkerOptions } from '../swarm/work-on-training.ts'
 import { lockTraining } from '../training-folder.ts'
-import { answerGuardCalls } from './guard-calls.ts'
+import { answerGuardCalls, type GuardLink } from './guard-calls.ts'
 
 /** Another guard holds the lock of an account only for one entry. */
 const accountWaitMs = 10_000
 
-interface GuardOptions extends Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'> {
+export interface GuardOptions
+  extends Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'> {
   readonly per: string | undefined
   readonly delta: string | undefined
   readonly record: string | undefined
@@ -27,9 +28,18 @@ interface GuardOptions extends Pick<WorkerOptions, 'home' | 'private' | 'epsilon
 export async function serveGuard(options: GuardOptions, host: TrainingHost, stop: AbortSignal) {
   using program = orProgramGone(stop)
   const { signal } = program
-  const { home, record } = options
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
-  const link = { input: process.stdin, output: process.stdout, signal }
+  await serveGuardOn({ input: process.stdin, output: process.stdout, signal }, options, host)
+}
+
+export interface GuardHost extends Pick<TrainingHost, 'stderrLogger'> {
+  createAgent(
+    ...options: Parameters<TrainingHost['createAgent']>
+  ): Promise<Pick<TrainingAgent, 'id' | 'security'> & AsyncDisposable>
+}
+
+export async function serveGuardOn(link: GuardLink, options: GuardOptions, host: GuardHost) {
+  const { home, record } = options
   await answerGuardCalls(link, async (resources) => {
     const fellows = options.fellow.length === 0 ? undefined : options.fellow.map(fellowOf)
     const epsilon = positiveNumber('epsilon', options.epsilon)
