@@ -56,6 +56,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     useMeshKey: async (text) => (await import('./agent/user-mesh-key.ts')).useMeshKey(text),
     createAgent: async (options) =>
       await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment),
+    listenForOwner: async (agent, path, logger) =>
+      await (await import('./door/owner-door.ts')).listenForOwner(agent as never, path, logger),
     keepHeapRoomy: async (memoryBytesMax) =>
       (await import('./agent/process-tuning.ts')).keepHeapRoomyIfAllowed(memoryBytesMax),
     tuneProcess: async (options) =>

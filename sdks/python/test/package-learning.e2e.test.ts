@@ -1,5 +1,5 @@
 // The tests of learning in the package for Python.
-// inputs: sdks/python/tests/test_{flower,learn,split,stages,steering,swarm,train}*.py
+// inputs: sdks/python/tests/test_{flower,learn,simulation,split,stages,steering,swarm,train}*.py
 
 import { test } from 'node:test'
 import { modulesOf, runModule, skip } from './test-modules.ts'

@@ -49,7 +49,7 @@ export function modulesOf(
     if (name.startsWith('test_job')) return 'queues'
     if (name === 'test_state.py') return 'state'
     if (name === 'test_documents.py') return 'documents'
-    return /^test_(?:flower|learn|split|stages|steering|swarm|train)/.test(name)
+    return /^test_(?:flower|learn|simulation|split|stages|steering|swarm|train)/.test(name)
       ? 'models'
       : 'others'
   }

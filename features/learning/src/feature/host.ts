@@ -11,6 +11,8 @@ import type { TrainingCluster } from '../digits/replicated-coordinator.ts'
 
 export interface TrainingHost extends CommandHost {
   createAgent(options: TrainingAgentOptions): Promise<TrainingAgent>
+  /** Serves the door of an agent from `createAgent` at a socket, to one program with the rights of its owner. */
+  listenForOwner(agent: TrainingAgent, path: string, logger: Logger): Promise<AsyncDisposable>
   /** Writes warnings and errors to the standard error. */
   stderrLogger(): Promise<Logger>
   /** Lets garbage take a part of the memory below this limit, so that large transfers cause fewer full collections. */
@@ -40,6 +42,7 @@ interface TrainingAgentOptions extends MeshSettings {
   readonly logger: Logger
   readonly home?: string
   readonly listen?: readonly string[]
+  readonly session?: { readonly sharedMemory: boolean }
   readonly audit?: { readonly mode: 'required' }
 }
 

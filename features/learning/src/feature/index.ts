@@ -50,6 +50,7 @@ export const training: Feature<RunningTraining, Record<never, never>, Shape> = {
     'learn start': async () => (await import('./commands/learn/start.ts')).learnStart,
     'learn join': async () => (await import('./commands/learn/join.ts')).learnJoin,
     'learn guard': async () => (await import('./commands/learn/guard.ts')).learnGuard,
+    'learn simulate': async () => (await import('./commands/learn/simulate.ts')).learnSimulate,
     'learn status': async () => (await import('./commands/learn/status.ts')).learnStatus,
     'learn export': async () => (await import('./commands/learn/export.ts')).learnExport,
     'learn predict': async () => (await import('./commands/learn/predict.ts')).learnPredict,

@@ -38,8 +38,8 @@ class GuardError(MyelinError):
 class GuardProcess:
     """A thread uses its pipes, since those of asyncio copy each byte several times."""
 
-    def __init__(self, words: Sequence[str]) -> None:
-        command = [*_runtime.command(), "learn", "guard", *words]
+    def __init__(self, words: Sequence[str], *, name: str = "guard") -> None:
+        command = [*_runtime.command(), "learn", name, *words]
         self._child = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=_runtime.environment()
         )
@@ -57,11 +57,12 @@ class GuardProcess:
         """Writes the parts of a frame, and returns the next answer."""
         return await asyncio.to_thread(self._exchange, parts)
 
-    async def close(self) -> None:
+    async def close(self, *, is_patient: bool = False) -> None:
+        """With ``is_patient``, a process that is busy still gets the time to remove its files."""
         try:
             # A call that was cancelled still has the pipes, and its answer is not needed.
             if self._busy.locked():
-                self._child.kill()
+                (self._child.terminate if is_patient else self._child.kill)()
             else:
                 self._close_input()
             deadline = time.monotonic() + _END_SECONDS
