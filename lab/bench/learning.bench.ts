@@ -1,5 +1,6 @@
 // What learning together costs: the mean of updates beside NumPy and Flower, secure aggregation with members that
-// leave, the training itself, whole trainings and rounds of large models beside Flower, and the bytes of compressed updates.
+// leave, the training itself, whole trainings, rounds of large models and simulated sites beside Flower, and the bytes of
+// compressed updates.
 
 import {
   averageWeights,
@@ -19,6 +20,7 @@ import { type Contender, type Contest, defineBench } from './harness.ts'
 import { aggregationTurn } from './learning/aggregation.ts'
 import { largeModels } from './learning/large-models.ts'
 import { meanOfFiles } from './learning/mean-of-files.ts'
+import { simulatedSites } from './learning/simulated-sites.ts'
 import { Stopwatch } from './learning/stopwatch.ts'
 import { wholeTraining } from './learning/whole-training.ts'
 import { LineProgram } from './peers/line-program.ts'
@@ -66,6 +68,7 @@ export const bench = defineBench({
     const contests: Contest[] = [
       ...(python === undefined ? [] : [wholeTraining(hasFlower, isQuick)]),
       ...(python === undefined ? [] : largeModels({ hasFlower, isQuick, note })),
+      ...(python === undefined ? [] : simulatedSites({ hasFlower, isQuick, note })),
       {
         title: 'mean',
         metrics: [

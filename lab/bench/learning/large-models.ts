@@ -1,17 +1,16 @@
 // What one round costs with a model of real size, beside Flower: processor time, memory and traffic. The programs are
 // in `large/`. Each training has namespaces of its own, in which every process and every byte can be counted.
 
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { BenchOptions, Contender, Contest, Goal } from '../harness.ts'
 import { hasModule } from '../reach/programs.ts'
-import { trainingEnvironment } from './training-environment.ts'
+import { hasNamespaces, namespaces, trainingEnvironment } from './training-environment.ts'
 
 const trainingMsMax = 1_200_000
-const namespaces = ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 const plainFlower = 'Flower, deprecated start_server'
 const privateFlower = 'Flower, SecAgg+ in the simulation runtime'
 /** The models of `large/job.py`, and their weights in millions. */
@@ -69,7 +68,7 @@ export function largeModels({
   isQuick,
   note,
 }: BenchOptions & { readonly hasFlower: boolean }): Contest[] {
-  if (spawnSync('unshare', [...namespaces, 'ip', 'link', 'set', 'lo', 'up']).status !== 0) {
+  if (!hasNamespaces()) {
     note?.('rounds of large models are left out, since they need "unshare" and "ip" of Linux')
     return []
   }

@@ -31,6 +31,16 @@ def resident_bytes() -> Counter[int]:
     return sums
 
 
+def proportional_bytes() -> int:
+    """The memory of all other processes. A page that several of them share counts once (PSS)."""
+    total = 0
+    for pid in _others():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            lines = Path(f"/proc/{pid}/smaps_rollup").read_text().splitlines()
+            total += sum(1024 * int(line.split()[1]) for line in lines if line.startswith("Pss:"))
+    return total
+
+
 def sent_bytes() -> int:
     lines = Path("/proc/net/dev").read_text().splitlines()
     return next(int(line.split()[1]) for line in lines if line.split()[0] == "lo:")

@@ -4,7 +4,6 @@ A plain training has ``start_server`` and ``start_client``. These cannot run Sec
 simulation runtime, whose clients stay loaded and use no network. The deployment runtime starts a process
 for each message."""
 
-import os
 import socket
 import sys
 import time
@@ -19,6 +18,7 @@ from flwr.server import LegacyContext, ServerConfig, start_server
 from flwr.server.strategy import FedAvg
 from flwr.server.workflow import DefaultWorkflow, SecAggPlusWorkflow
 from flwr.serverapp import Grid, ServerApp
+from local_ray import keep_ray_local
 
 # The network is that of this training alone.
 _HOST, _PORT = "127.0.0.1", 8080
@@ -74,13 +74,7 @@ def _client_of(context: Context) -> Client:
 def _simulate() -> None:
     from flwr.simulation import run_simulation
 
-    # Without these, Ray asks the metadata servers of clouds where it runs, and looks for the internet.
-    (job.FOLDER / "ray_bootstrap_config.yaml").write_text("provider: {type: local}\n")
-    os.environ |= {
-        "HOME": str(job.FOLDER),
-        "RAY_USAGE_STATS_ENABLED": "0",
-        "RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER": "0",
-    }
+    keep_ray_local(job.FOLDER)
     server = ServerApp()
 
     @server.main()

@@ -2,6 +2,7 @@
 
 import functools
 import itertools
+from collections.abc import Callable
 
 import numpy as np
 
@@ -11,6 +12,8 @@ _BATCH = 50
 _RATE = np.float32(0.05)
 
 Weights = list[np.ndarray]
+# Gives the images and labels of a worker.
+Data = Callable[[int], tuple[np.ndarray, np.ndarray]]
 
 
 def first_weights() -> Weights:
@@ -23,13 +26,17 @@ def first_weights() -> Weights:
     ]
 
 
-@functools.cache
-def _data(worker: int) -> tuple[np.ndarray, np.ndarray]:
-    """Noisy copies of ten patterns. Workers have 1,000, 2,000 and 3,000 of them."""
+def examples(worker: int, count: int) -> tuple[np.ndarray, np.ndarray]:
+    """Noisy copies of ten patterns, and their labels."""
     patterns = np.random.default_rng(0).random((SIZES[-1], SIZES[0]), dtype=np.float32)
     random = np.random.default_rng(1 + worker)
-    labels = random.integers(0, SIZES[-1], 1000 * (1 + worker))
+    labels = random.integers(0, SIZES[-1], count)
     return patterns[labels] + random.random((len(labels), SIZES[0]), dtype=np.float32) - 1, labels
+
+
+@functools.cache
+def _data(worker: int) -> tuple[np.ndarray, np.ndarray]:
+    return examples(worker, 1000 * (1 + worker))
 
 
 def _forward(weights: Weights, images: np.ndarray) -> list[np.ndarray]:
@@ -40,10 +47,10 @@ def _forward(weights: Weights, images: np.ndarray) -> list[np.ndarray]:
     return values
 
 
-def train(given: Weights, worker: int) -> tuple[Weights, int]:
+def train(given: Weights, worker: int, data: Data = _data) -> tuple[Weights, int]:
     """One pass of plain SGD. Returns the new weights and the number of examples."""
     weights = [array.copy() for array in given]
-    images, labels = _data(worker)
+    images, labels = data(worker)
     for start in range(0, len(labels), _BATCH):
         *inputs, output = _forward(weights, images[start : start + _BATCH])
         scores = np.exp(output - output.max(axis=1, keepdims=True))
@@ -58,16 +65,16 @@ def train(given: Weights, worker: int) -> tuple[Weights, int]:
     return weights, len(labels)
 
 
-def evaluate(weights: Weights, worker: int) -> tuple[float, int]:
-    images, labels = _data(worker)
+def evaluate(weights: Weights, worker: int, data: Data = _data) -> tuple[float, int]:
+    images, labels = data(worker)
     return float((_forward(weights, images)[-1].argmax(axis=1) == labels).mean()), len(labels)
 
 
-def expected(rounds: int) -> Weights:
+def expected(rounds: int, workers: int = WORKERS, data: Data = _data) -> Weights:
     """FedAvg without any framework."""
     weights = first_weights()
     for _ in range(rounds):
-        updates, examples = zip(*(train(weights, worker) for worker in range(WORKERS)), strict=True)
+        updates, counts = zip(*(train(weights, worker, data) for worker in range(workers)), strict=True)
         layers = zip(*updates, strict=True)
-        weights = [np.average(arrays, axis=0, weights=examples).astype(np.float32) for arrays in layers]
+        weights = [np.average(arrays, axis=0, weights=counts).astype(np.float32) for arrays in layers]
     return weights
