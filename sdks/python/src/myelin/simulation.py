@@ -64,6 +64,8 @@ async def simulate(
     epsilon: float | None = None,
     fellows: Sequence[str] | Literal["all"] = (),
     account: str | os.PathLike[str] | None = None,
+    per: Literal["site", "example"] = "site",
+    delta: float | None = None,
 ) -> None:
     """Does what :func:`myelin.swarm.work` does, as one site for each token, until the training ends.
 
@@ -81,9 +83,10 @@ async def simulate(
         homes = [None if account is None else Path(account).expanduser() / site.name for site in sites]
         if fellows == "all":
             fellows = [await _guard_id(process, *one) for one in zip(sites, homes, strict=True)]
+        guard_of = partial(Guard, private, epsilon, fellows, per=per, delta=delta)
         # The guards end with their process.
         guards = [
-            Guard(private, epsilon, fellows, home, connect=partial(SiteGuard, process, site.index))
+            guard_of(home, connect=partial(SiteGuard, process, site.index))
             for site, home in zip(sites, homes, strict=True)
         ]
         for site, guard in zip(sites, guards, strict=True):
