@@ -29,6 +29,8 @@ interface Round {
   readonly model: keyof typeof millions
   readonly workers: number
   readonly isPrivate?: boolean
+  /** Whether Myelin sums numbers of 32 bits, as Flower does. */
+  readonly isNarrow?: boolean
   /** Flower needs more memory for this round than a small machine has. */
   readonly isAlone?: boolean
   readonly goals?: Costs<Goal>
@@ -58,6 +60,13 @@ const rounds: readonly Round[] = [
     workers: 3,
     isPrivate: true,
     goals: { seconds: { peer: privateFlower, atMost: 0.5 } },
+  },
+  {
+    model: 'resnet18',
+    workers: 3,
+    isPrivate: true,
+    isNarrow: true,
+    goals: { seconds: { peer: privateFlower, atMost: 1 } },
   },
   { model: 'resnet18', workers: 12, goals: { coordinatorMb: peakGoal } },
   { model: 'distilgpt2', workers: 1, isAlone: true },
@@ -94,7 +103,7 @@ function contestOf(round: Round, hasPeer: boolean): Contest {
       goals: goals[key] === undefined ? [] : [goals[key]],
     })),
     contenders: [
-      contender('myelin', 'myelin'),
+      contender('myelin', round.isNarrow ? 'myelin-32' : 'myelin'),
       ...(hasPeer ? [contender(isPrivate ? privateFlower : plainFlower, 'flower')] : []),
     ],
     roundsMax: round.workers === 3 ? 5 : 3,
@@ -123,9 +132,9 @@ function largestRound(note: BenchOptions['note']): Contest {
   }
 }
 
-function titleOf({ model, workers, isPrivate }: Round): string {
+function titleOf({ model, workers, isPrivate, isNarrow }: Round): string {
   const who = workers === 1 ? '1 worker' : `${workers} workers`
-  return `${isPrivate ? 'private' : 'plain'} round of ${millions[model]} M weights, ${who}`
+  return `${isPrivate ? 'private' : 'plain'} round of ${millions[model]} M weights${isNarrow ? ' in 32 bits' : ''}, ${who}`
 }
 
 /** NaN stands for a cost that a contender does not have apart from the others. */

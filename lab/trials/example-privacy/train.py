@@ -1,5 +1,5 @@
-"""Both trainings have the same network, first weights, epochs and budget. Both are measured on the 10,000 test
-pictures without noise."""
+"""Both trainings have the same network, first weights, epochs and budget. Both are measured on the 10,000
+test pictures without noise."""
 
 import asyncio
 import copy

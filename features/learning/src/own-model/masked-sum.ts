@@ -27,6 +27,7 @@ const answerMsMin = 60_000
 /** A masked vector gets the time that it needs on a line of 100 kB/s. */
 const bytesPerMsMin = 100
 const reasonBytesMax = 200
+const sparesMax = 3
 
 export interface MaskedSumParts {
   readonly coordinator: Coordinator
@@ -46,6 +47,8 @@ export interface MaskedSumParts {
   /** What a worker has sent in a stream. */
   readonly takeUpload: (worker: AgentId) => ArrivingFile | undefined
   readonly onTurn?: OnTurn
+  /** The memory of vectors that have been added. New memory costs more time than adding one. */
+  readonly spares: Uint8Array[]
 }
 
 interface Asked {
@@ -84,6 +87,7 @@ export class MaskedSum {
   /** A worker in another language signs with the key of its guard. */
   readonly #keys = new Map<AgentId, Uint8Array>()
   readonly #summed = new Set<AgentId>()
+  readonly #streamed = new WeakSet<Uint8Array>()
   #tasks = 0
 
   constructor(parts: MaskedSumParts) {
@@ -105,6 +109,7 @@ export class MaskedSum {
       keyOf: (worker) => this.#keys.get(worker)!,
       ask: (worker, question) => this.#ask(worker, question),
       turns: { clock, signal },
+      onAdded: (vector) => this.#keep(vector),
       // There are no receipts.
       commit: () => emptyBytes,
     }).finally(() => signal.removeEventListener('abort', stop))
@@ -128,6 +133,7 @@ export class MaskedSum {
     if (action === 'put-piece') return this.#pieces.answer(worker, question)
     if (action === hidingActions.answer) {
       const streamed = body.length === 0 ? this.#parts.takeUpload(worker)?.stored : undefined
+      if (streamed instanceof Uint8Array) this.#streamed.add(streamed)
       const taken = asked.take(
         streamed instanceof Uint8Array ? streamed : this.#pieces.take(worker, new Uint8Array(body)),
       )
@@ -141,7 +147,9 @@ export class MaskedSum {
 
   uploadOf(worker: AgentId, taskId: string): UploadTerms | undefined {
     const terms = { bytesMax: this.#pieces.bytesMax, base: emptyBytes, diskFor: () => undefined }
-    return this.taskOf(worker) === taskId ? terms : undefined
+    const { spares } = this.#parts
+    const spareFor = (bytes: number) => (spares.at(-1)?.length === bytes ? spares.pop() : undefined)
+    return this.taskOf(worker) === taskId ? { ...terms, spareFor } : undefined
   }
 
   advanced(worker: AgentId): void {
@@ -154,6 +162,12 @@ export class MaskedSum {
 
   drop(worker: AgentId, reason: string): void {
     this.#asked.get(worker)?.end(reason)
+  }
+
+  /** Only a stream gives memory that nothing else uses. */
+  #keep(vector: Uint8Array): void {
+    const { spares } = this.#parts
+    if (this.#streamed.has(vector) && spares.push(vector) > sparesMax) spares.shift()
   }
 
   #ask(worker: AgentId, { step, body, take }: SumQuestion): Promise<boolean> | boolean {

@@ -22,6 +22,7 @@ export interface UploadTerms {
   readonly bytesMax: number
   /** Where a file of this size lies. Undefined is the memory. */
   diskFor(bytes: number): UnnamedFiles | undefined
+  spareFor?(bytes: number): Uint8Array | undefined
   /** The weights of its task. */
   readonly base: Uint8Array
 }
@@ -152,7 +153,7 @@ export class ModelTransfers implements AsyncDisposable {
   async #resume(worker: AgentId, hash: string, bytes: number, terms: UploadTerms) {
     const begun = this.#uploads.get(worker)
     if (begun?.hash === hash && begun.bytes === bytes) return begun
-    const upload = new ArrivingFile(hash, bytes, terms.diskFor(bytes))
+    const upload = new ArrivingFile(hash, bytes, terms.diskFor(bytes), terms.spareFor?.(bytes))
     this.#uploads.set(worker, upload)
     await begun?.[Symbol.asyncDispose]()
     return upload

@@ -43,6 +43,7 @@ export class ModelWorkers implements AsyncDisposable {
   readonly #transfers: ModelTransfers
   /** What each member has said when it registered last. */
   readonly #metadata = new WeakMap<object, Uint8Array>()
+  readonly #spareVectors: Uint8Array[] = []
   #open: StepResults | undefined
   #starts = new TaskStarts()
   #sum: MaskedSum | undefined
@@ -178,6 +179,7 @@ export class ModelWorkers implements AsyncDisposable {
       random: random!,
       round: step.task.round,
       digest,
+      spares: this.#spareVectors,
       onTurn,
       takeUpload: (worker) => this.#transfers.take(worker),
     })

@@ -39,6 +39,8 @@ export interface SumParts {
   readonly keyOf?: (member: AgentId) => Uint8Array
   /** Called before the tasks leave. From then on, the sum may become known. */
   readonly onTasks?: () => void
+  /** Called when the memory of a vector is free. */
+  readonly onAdded?: (vector: Uint8Array) => void
   /** With this, long vectors are added and unmasked over many turns of the event loop. */
   readonly turns?: Turns
   /** Makes the commitment to a masked vector. The default is SHA-256. */
@@ -67,7 +69,7 @@ export function aggregationOf(
 export async function collectSum(
   aggregation: Aggregation,
   workers: readonly AgentId[],
-  { ask, taskFor, onTasks, keyOf = publicKeyOf, turns, commit = sha256 }: SumParts,
+  { ask, taskFor, onTasks, onAdded, keyOf = publicKeyOf, turns, commit = sha256 }: SumParts,
 ): Promise<Result<CollectedSum, string>> {
   const run = <Value>(work: LongWork<Value>) => (turns ? inTurns(work, turns) : atOnce(work))
   const askAll = async (
@@ -112,7 +114,9 @@ export async function collectSum(
     (worker, body) => {
       commitments.set(worker, commit(body))
       const adding = aggregation.takeLongVector(numberOf(worker), wordsOf(body))
-      if (adding.ok) additions.push(Promise.allSettled([run(adding.value)]))
+      const free = () => onAdded?.(body)
+      if (adding.ok)
+        additions.push(Promise.allSettled([Promise.resolve(run(adding.value)).then(free)]))
       return adding
     },
   )

@@ -18,6 +18,7 @@ _SAMPLE_SECONDS = 0.03
 _CONTENDERS = {
     "myelin": ("with_myelin.py", "plain", True),
     "myelin-private": ("with_myelin.py", "private", True),
+    "myelin-32-private": ("with_myelin.py", "narrow", True),
     "flower": ("with_flower.py", "plain", True),
     "flower-private": ("with_flower.py", "private", False),
 }

@@ -1,4 +1,4 @@
-"""``with_myelin.py plain|private [WORKER]`` is the coordinator or a worker, as the guide shows them."""
+"""``with_myelin.py plain|private|narrow [WORKER]`` is the coordinator or a worker, as the guide shows them."""
 
 import asyncio
 import sys
@@ -19,10 +19,9 @@ def _listed(tensors: dict) -> job.Weights:
     return [tensors[name] for name in sorted(tensors)]
 
 
-async def _coordinate(is_private: bool) -> None:
-    training = Training(
-        _named(job.first_weights()), workers=job.WORKERS, rounds=job.ROUNDS, private=is_private
-    )
+async def _coordinate(mode: str) -> None:
+    hiding = {"private": mode != "plain", "sum_bits": 32 if mode == "narrow" else None}
+    training = Training(_named(job.first_weights()), workers=job.WORKERS, rounds=job.ROUNDS, **hiding)
     async with training:
         _TOKENS.write_text("\n".join(training.tokens))
         job.tell("ready")
@@ -44,4 +43,4 @@ async def _work(worker: int) -> None:
         await work(agent, _TOKENS.read_text().split()[worker], train, evaluate=evaluate)
 
 
-asyncio.run(_work(int(sys.argv[2])) if sys.argv[2:] else _coordinate(sys.argv[1] == "private"))
+asyncio.run(_work(int(sys.argv[2])) if sys.argv[2:] else _coordinate(sys.argv[1]))

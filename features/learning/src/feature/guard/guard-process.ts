@@ -13,6 +13,7 @@ import { choiceOf, positiveNumber } from '../swarm/privacy-options.ts'
 import type { WorkerOptions } from '../swarm/work-on-training.ts'
 import { lockTraining } from '../training-folder.ts'
 import { answerGuardCalls, type GuardLink } from './guard-calls.ts'
+import { pipedInput } from './piped-input.ts'
 
 /** Another guard holds the lock of an account only for one entry. */
 const accountWaitMs = 10_000
@@ -28,8 +29,7 @@ export interface GuardOptions
 export async function serveGuard(options: GuardOptions, host: TrainingHost, stop: AbortSignal) {
   using program = orProgramGone(stop)
   const { signal } = program
-  signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
-  await serveGuardOn({ input: process.stdin, output: process.stdout, signal }, options, host)
+  await serveGuardOn({ input: pipedInput(signal), output: process.stdout, signal }, options, host)
 }
 
 export interface GuardHost extends Pick<TrainingHost, 'stderrLogger'> {

@@ -31,12 +31,12 @@ export class ArrivingFile implements AsyncDisposable {
   /** The writes that are in progress, the oldest first. Each gives its buffer back. */
   readonly #writes: Promise<Uint8Array>[] = []
 
-  /** Without `disk`, it lies in memory. */
-  constructor(hash: string, bytes: number, disk?: UnnamedFiles) {
+  /** Without `disk`, it lies in memory, which may be `spare` memory of its size. */
+  constructor(hash: string, bytes: number, disk?: UnnamedFiles, spare?: Uint8Array) {
     this.hash = hash
     this.bytes = bytes
     this.#disk = disk
-    this.#buffer = new Uint8Array(disk === undefined ? bytes : writeBytes)
+    this.#buffer = spare ?? new Uint8Array(disk === undefined ? bytes : writeBytes)
   }
 
   async append(chunk: Uint8Array): Promise<void> {
