@@ -187,3 +187,18 @@ test('5,000 rounds, 40 metrics and 200 sites stay under 200 kB a page, with ever
   const { x = [], y = [] } = charts.get('m39') ?? {}
   assert.deepEqual([x[0], x.at(-1), y[x.indexOf(3333)]], [0, 4999, 99])
 })
+
+test('the page has the figure of each site, and what was said about the plan', () => {
+  const training = new Training([ann, bob])
+  training.tell({ kind: 'warning', text: 'the noise will bury the model' })
+  const measured = (agent: AgentId, accuracy: number) => ({
+    agent,
+    name: agent,
+    measured: { examples: 1, metrics: { accuracy } },
+  })
+  const sites = [measured(ann, 0.95), measured(bob, 0.125)]
+  training.round(1, { ann: 1, bob: 1 }, { metrics: { accuracy: 0.93 }, sites })
+  const shown = JSON.stringify(training.page())
+  assert.match(shown, /Last accuracy.*"ann".*95\.0 %.*"bob".*12\.5 %/)
+  assert.match(shown, /the noise will bury the model/)
+})

@@ -23,10 +23,12 @@ const doings: Record<Doing, readonly [label: string, tone: Tone]> = {
 interface Shape extends PageTerms {
   readonly isLive: boolean
   readonly isTimed: boolean
+  /** The main metric of the last round, if each site has its own figure. */
+  readonly metric?: { readonly name: string; of(agent: string): string } | undefined
 }
 
 export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
-  const { isLive, isTimed } = shape
+  const { isLive, isTimed, metric } = shape
   const { items, links } = pageOfList(sites, { ...shape, key: 'sites', size: sitesPerPage })
   return {
     id: 'sites',
@@ -39,6 +41,7 @@ export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
       ...(isLive && isTimed ? ['For'] : []),
       ...(isTimed ? ['Work in the last rounds'] : []),
       'Rounds missed',
+      ...(metric ? [metric.name] : []),
     ],
     rows: items.map((site) => rowOf(site, shape)),
     empty: 'No site has joined.',
@@ -48,7 +51,7 @@ export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
   }
 }
 
-function rowOf(site: Site, { isLive, isTimed }: Shape): ViewRow {
+function rowOf(site: Site, { isLive, isTimed, metric }: Shape): ViewRow {
   const { agent, name, doing, activity, slow, isAwaited } = site
   const marks = [...(slow ? ['slow'] : []), ...(isAwaited ? ['the round waits for it'] : [])]
   const times = (activity?.timesMs ?? []).flatMap((durationMs) => [', ', { durationMs }]).slice(1)
@@ -61,6 +64,7 @@ function rowOf(site: Site, { isLive, isTimed }: Shape): ViewRow {
       ...(isLive && isTimed ? [activity ? { sinceMs: activity.sinceMs } : ''] : []),
       ...(isTimed ? [times] : []),
       activity?.missed ?? '',
+      ...(metric ? [metric.of(agent)] : []),
     ],
     note: activity?.fault?.reason,
   }

@@ -1,6 +1,7 @@
 // The page of one training: its state, its pace, its charts and its sites.
 
 import { shellWord } from '@myelin/base'
+import { printable } from '@myelin/command'
 import type { Cell, PageTerms, Phrase, ViewFact, ViewPage } from '@myelin/feature'
 import { hasBudget } from '../learn/activity.ts'
 import { isOwnModel } from '../learn/learn-options.ts'
@@ -10,7 +11,7 @@ import {
   type TrainingRecord,
   type TrainingState,
 } from '../learn/training-record.ts'
-import { mainMetric, shownMetric } from '../learn/training-view.ts'
+import { mainMetric, shownMetric, siteMetric } from '../learn/training-view.ts'
 import { chartsOf } from './charts.ts'
 import { median, type Site, sitesOf } from './site-pace.ts'
 import { siteTable } from './site-table.ts'
@@ -41,7 +42,12 @@ export function trainingPage(record: TrainingRecord, place: Place): ViewPage {
     blocks: [
       { id: 'result', kind: 'facts', facts: resultFacts(record), isHalf: true },
       { id: 'time', kind: 'facts', facts: timeFacts(record, state), isHalf: true },
-      siteTable(sites, { ...place, isLive, isTimed: !hasBudget(record) }),
+      siteTable(sites, {
+        ...place,
+        isLive,
+        isTimed: !hasBudget(record),
+        metric: ownMetric(record),
+      }),
       ...chartsOf(record, place),
     ],
   }
@@ -69,6 +75,15 @@ export function lastResult(record: TrainingRecord): string | undefined {
 
 export function roundsDone({ results }: TrainingRecord): number {
   return results.at(-1)?.round ?? 0
+}
+
+function ownMetric(record: TrainingRecord) {
+  const [name, last] = [mainMetric(record), record.results.at(-1)]
+  if (name === undefined || last?.sites === undefined) return undefined
+  return {
+    name: `Last ${printable(name, 40)}`,
+    of: (agent: string) => siteMetric(last, agent, name),
+  }
 }
 
 function stopSummary(record: TrainingRecord, home: string | undefined): Cell {
@@ -112,6 +127,7 @@ function resultFacts(record: TrainingRecord): ViewFact[] {
     ['Last result', lastResult(record)],
     ['Privacy spent', privacyOf(epsilon, options.epsilon)],
     ['Updates', options.private === true ? 'hidden by secure aggregation' : undefined],
+    ['Warning', record.warnings?.join('; ')],
   ])
 }
 
