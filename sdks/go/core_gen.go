@@ -80,16 +80,18 @@ func (s Core) Outbox(ctx context.Context) (OutboxResult, error) {
 	return call[OutboxResult](ctx, s.agent, "outbox", nil)
 }
 
-// Join trusts the agent that has issued a token, and connects to it.
+// Join trusts the agent that has issued a token, and connects to it. It stays connected, also after
+// a restart, unless isTemporary is set.
 func (s Core) Join(ctx context.Context, params JoinParams) (map[string]any, error) {
 	return call[map[string]any](ctx, s.agent, "join", params)
 }
 
 // JoinParams are the parameters of [Core.Join].
 type JoinParams struct {
-	Token     string   `json:"token"`
-	Roles     []string `json:"roles,omitempty"`
-	TimeoutMs int64    `json:"timeoutMs,omitempty"`
+	Token       string   `json:"token"`
+	Roles       []string `json:"roles,omitempty"`
+	TimeoutMs   int64    `json:"timeoutMs,omitempty"`
+	IsTemporary bool     `json:"isTemporary,omitempty"`
 }
 
 // Invite creates a token with which one other agent can join. Only the program that has started the

@@ -66,7 +66,8 @@ class Controls(unittest.IsolatedAsyncioTestCase):
             await once()
         with self.assertLogs("myelin", "WARNING") as logs:
             await once()
-        self.assertRegex("".join(logs.output), r"8\.00 from earlier tasks.* total to 12\.2")
+        self.assertEqual(len(logs.output), 1, "the agent calls no coordinator that has ended")
+        self.assertRegex(logs.output[0], r"8\.00 from earlier tasks.* total to 12\.2")
         before = (home / "privacy-account.json").read_bytes()
         with self.assertRaisesRegex(myelin.MyelinError, r"before round 1.*12\.2\d of 14 is spent.*site-0"):
             await once(account=home, epsilon=14)

@@ -38,6 +38,8 @@ export interface JoinOptions {
    */
   readonly roles?: readonly string[] | undefined
   readonly signal?: AbortSignal | undefined
+  /** A daemon calls the issuer only when it has something for it. @internal */
+  readonly isTemporary?: boolean | undefined
 }
 
 export interface JoiningParts {
@@ -99,8 +101,8 @@ export async function join(
   text: string,
   options: JoinOptions = {},
 ): Promise<AgentId> {
-  checkOptions('join', options, { roles: rolesRule, signal: is.signal })
-  const { roles, signal } = options
+  checkOptions('join', options, { roles: rolesRule, signal: is.signal, isTemporary: is.flag })
+  const { roles, signal, isTemporary = false } = options
   const { fabric, home, memory, access, clock } = parts
   const decoded = decodeJoinToken(text.trim())
   if (!decoded.ok) {
@@ -133,7 +135,9 @@ export async function join(
     throw error
   }
   await noteJoin(home.store, clock.wallMs())
-  await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, { isJoined: true })
+  await memory.remember(fabric.known(issuer) ?? { agent: issuer, addresses }, {
+    isJoined: !isTemporary,
+  })
   await fabric.whenReady(issuer, signal)
   return issuer
 }

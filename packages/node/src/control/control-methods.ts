@@ -188,7 +188,7 @@ async function enrol(
 }
 
 async function join(
-  { token, roles, timeoutMs }: ControlMethods['join']['params'],
+  { token, roles, timeoutMs, isTemporary }: ControlMethods['join']['params'],
   parts: CallParts,
 ): Promise<ControlPeer> {
   const { agent, keeper } = parts
@@ -197,10 +197,12 @@ async function join(
   if (!decoded.ok)
     throw parameterFault(`the join token cannot be read (${decoded.fault}); copy all of it`)
   return await within(parts, { timeoutMs, what: 'joining' }, async (signal) => {
-    const issuer = await agent.join(token, { roles, signal }).catch((error: unknown) => {
-      throw areLocal(decoded.value.addresses) ? explainLocal(error) : error
-    })
-    keeper?.keep(issuer)
+    const issuer = await agent
+      .join(token, { roles, signal, isTemporary })
+      .catch((error: unknown) => {
+        throw areLocal(decoded.value.addresses) ? explainLocal(error) : error
+      })
+    if (isTemporary !== true) keeper?.keep(issuer)
     return describePeer(await agent.connect(issuer, { signal }))
   })
 }

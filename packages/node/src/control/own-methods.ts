@@ -133,9 +133,10 @@ export const sharedMethods = {
     result: record({ recipients: listOf(objectOf<ControlOutbox>()) }),
   },
   join: {
-    describes: 'Trusts the agent that has issued a token, and connects to it.',
+    describes:
+      'Trusts the agent that has issued a token, and connects to it. It stays connected, also after a restart, unless `isTemporary` is set.',
     caller: 'whole',
-    params: { token, roles, timeoutMs: timeLimit },
+    params: { token, roles, timeoutMs: timeLimit, isTemporary: option },
     result: objectOf<ControlPeer>(),
   },
   invite: {

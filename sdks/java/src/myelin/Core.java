@@ -49,7 +49,10 @@ public final class Core {
         return links.call("outbox", Map.of(), OutboxResult::read);
     }
 
-    /** Trusts the agent that has issued a token, and connects to it. */
+    /**
+     * Trusts the agent that has issued a token, and connects to it. It stays connected, also after a restart,
+     * unless {@code isTemporary} is set.
+     */
     public CompletableFuture<Map<String, Object>> join(JoinParams params) {
         return links.call("join", params.fields, Fields::object);
     }
@@ -286,6 +289,11 @@ public final class Core {
 
         public JoinParams timeoutMs(long timeoutMs) {
             fields.put("timeoutMs", timeoutMs);
+            return this;
+        }
+
+        public JoinParams isTemporary(boolean isTemporary) {
+            fields.put("isTemporary", isTemporary);
             return this;
         }
     }

@@ -7,7 +7,7 @@ import logging
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from ._life import Life
 from ._swarm_contact import Contact, is_passing, retry_seconds
@@ -23,9 +23,14 @@ _WARNING_SECONDS = 30
 
 
 def home_of(agent: Agent) -> Path | None:
-    """A program may pass an object of its own that has the methods of an agent."""
+    life = _life_of(agent)
+    return None if life is None else life.home
+
+
+def _life_of(agent: Agent) -> Life | None:
+    """A program may pass an object of its own that has some methods of an agent."""
     life = getattr(agent, "_life", None)
-    return life.home if isinstance(life, Life) else None
+    return life if isinstance(life, Life) else None
 
 
 async def join(agent: Agent, token: str, patience: float) -> str:
@@ -54,9 +59,21 @@ async def _has_joined(agent: Agent) -> bool:
         return False
 
 
+async def _join_for_one_training(agent: Agent, token: str) -> Any:
+    """The worker calls its coordinator itself, so its agent need not go on calling one that has ended."""
+    try:
+        if _life_of(agent) is not None:
+            return await agent.call("join", token=token, roles=["coordinator"], isTemporary=True)
+    except MyelinError as error:
+        # A running agent of an earlier version does not know that.
+        if "isTemporary" not in error.message:
+            raise
+    return await agent.join(token, roles=["coordinator"])
+
+
 async def _join_once(agent: Agent, token: str) -> str:
     try:
-        return str((await agent.join(token, roles=["coordinator"]))["agent"])
+        return str((await _join_for_one_training(agent, token))["agent"])
     except MyelinError as error:
         if "SESSION_TOKEN_UNKNOWN" not in str(error):
             raise

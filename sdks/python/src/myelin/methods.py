@@ -113,13 +113,17 @@ class Methods(Caller):
         token: str,
         roles: Sequence[str] | None = None,
         timeout_ms: int | None = None,
+        is_temporary: bool | None = None,
     ) -> dict[str, Any]:
-        """Trusts the agent that has issued a token, and connects to it."""
+        """Trusts the agent that has issued a token, and connects to it. It stays connected, also after
+        a restart, unless ``isTemporary`` is set.
+        """
         result: dict[str, Any] = await self._call(
             "join",
             token=token,
             roles=roles,
             timeoutMs=timeout_ms,
+            isTemporary=is_temporary,
         )
         return result
 

@@ -60,7 +60,8 @@ impl<'a> Core<'a> {
         self.0.call("outbox", &())
     }
 
-    /// Trusts the agent that has issued a token, and connects to it.
+    /// Trusts the agent that has issued a token, and connects to it. It stays connected, also after
+    /// a restart, unless `isTemporary` is set.
     pub fn join(&self, params: &JoinParams) -> Result<Json, Error> {
         self.0.call("join", params)
     }
@@ -256,6 +257,7 @@ pub struct JoinParams {
     pub token: String,
     pub roles: Option<Vec<String>>,
     pub timeout_ms: Option<u64>,
+    pub is_temporary: bool,
 }
 
 impl Encode for JoinParams {
@@ -264,6 +266,7 @@ impl Encode for JoinParams {
             .with("token", &self.token)
             .with("roles", &self.roles)
             .with("timeoutMs", &self.timeout_ms)
+            .flag("isTemporary", self.is_temporary)
             .end()
     }
 }
