@@ -18,6 +18,7 @@ if HAS_OPACUS:
     from torch.utils.data import DataLoader, SubsetRandomSampler, TensorDataset
 
     from myelin._private_task import PrivateTask
+    from myelin.simulation import simulate
     from myelin.swarm import Measurement, Update
     from myelin.training import Training
 
@@ -164,6 +165,16 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
             np.testing.assert_array_equal(training.weights()["0.bias"], first[0].bias)
             uses = json.loads((account / "privacy-account.json").read_text())["uses"]
             self.assertEqual(sorted((use["rate"], use["steps"]) for use in uses), [(0.02, 100), (1, 3)])
+
+    async def test_simulated_sites_share_one_model_and_a_sample_of_them_trains(self):
+        train, options = self.site()
+        plan = {"epsilon": 4, "per": "example", "private": True}
+        async with Training(self.model(), workers=4, rounds=2, per_round=3, sum_bits=32, **plan) as training:
+            functions = {"evaluate": lambda task, _: options["evaluate"](task)}
+            await simulate(training.tokens, lambda task, _: train(task), **functions, **plan)
+            *_, last = [result async for result in training]
+        self.assertEqual((last.round, last.updates, last.missing, last.unmeasured), (2, 3, 0, 0))
+        self.assertGreater(last.metrics["accuracy"], 0.9)
 
     async def test_the_same_functions_train_without_a_budget(self):
         *_, last = await run(Training(self.model(), workers=1, rounds=1), self.site())

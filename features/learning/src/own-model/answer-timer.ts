@@ -1,5 +1,5 @@
-// The time that a worker has for one step of a masked sum. Only a transfer that advances renews it. One absence is not
-// charged, but a worker that comes and goes gains nothing.
+// The time that a worker has for one step of a masked sum. Only a transfer that advances renews it, or the answer of
+// another worker. One absence is not charged, but a worker that comes and goes gains nothing.
 
 import type { Clock, Timer } from '@myelin/base'
 

@@ -186,6 +186,9 @@ export class MaskedSum {
       if (reason === undefined) coordinator.report(worker, taskId)
       else coordinator.giveUp(taskId)
       if (reason === undefined && step === 'task') this.#summed.add(worker)
+      // Workers that share a processor answer one after the other.
+      for (const [other, asked] of reason === undefined ? this.#asked : [])
+        if (coordinator.has(other)) asked.timer.advanced()
       resolve(reason === undefined || this.#leaveOut(worker, reason))
     }
     const { step: held, gatherMs, deadlineMs: limitMs = modelDeadlineMsMax } = this.#parts

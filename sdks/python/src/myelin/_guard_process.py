@@ -46,6 +46,8 @@ class GuardProcess:
         assert self._child.stdin is not None and self._child.stdout is not None
         self._input, self._output = self._child.stdin, self._child.stdout
         self._busy = threading.Lock()
+        # All simulated sites would say the same.
+        self._is_shared, self._last_note = name == "simulate", None
         if sys.platform == "linux":
             import fcntl
 
@@ -94,7 +96,9 @@ class GuardProcess:
                     raise (GuardError if is_about_task else MyelinError)(code, message, "usage")
                 if "note" not in header:
                     return header, body
-                log.warning("%s", header["note"])
+                if header["note"] != self._last_note:
+                    log.warning("%s", header["note"])
+                self._last_note = header["note"] if self._is_shared else None
 
     def _read(self, length: int) -> bytes:
         read = self._output.read(length)
