@@ -78,8 +78,39 @@ class OneTask(unittest.TestCase):
             )
             self.assertAlmostEqual(10 * np.linalg.norm(change), norm, delta=1e-3)
 
+    def test_class_weights_let_no_example_change_the_gradients_of_others(self):
+        plan = {**PLAN, "exampleNoise": 1e-6, "exampleRate": 1, "exampleSteps": 1}
+        loss = nn.CrossEntropyLoss(torch.tensor([1.0, 50.0]))
+
+        def weighted(model, optimizer, loader):
+            for inputs, labels in loader:
+                loss(model(inputs), labels).backward()
+                optimizer.step()
+
+        sums = []
+        for last_label in (0, 1):
+            model, labels = nn.Linear(1, 2, bias=False), torch.tensor([0] * 99 + [last_label])
+            nn.init.zeros_(model.weight)
+            loader = DataLoader(TensorDataset(torch.ones(100, 1), labels))
+            sums.append(100 * self.train(model, weighted, loader, plan))
+        self.assertLessEqual(np.linalg.norm(sums[0] - sums[1]), 2 * plan["exampleClip"])
+        self.assertAlmostEqual(float(loss(torch.zeros(1, 2), torch.tensor([1]))), np.log(2), delta=1e-6)
+
+    def test_an_optimizer_with_momentum_from_before_is_refused(self):
+        model, loader = nn.Linear(8, 2), DataLoader(data(), 100)
+        for optimizer in (
+            torch.optim.SGD(model.parameters(), 1, 0.9),
+            torch.optim.Adagrad(model.parameters()),
+        ):
+            fresh = PrivateTask(PLAN, dict, print)
+            fresh.begin(model, optimizer, loader, "mean", True)
+            fresh.close()
+            steps(model, optimizer, loader)
+            with self.assertRaisesRegex(myelin.MyelinError, "make a new one for each task"):
+                PrivateTask(PLAN, dict, print).begin(model, optimizer, loader, "mean", True)
+
     def test_a_frozen_batch_norm_keeps_its_statistics_and_the_model_can_train_again(self):
-        model = nn.Sequential(nn.BatchNorm1d(8).requires_grad_(False), nn.Linear(8, 2))
+        model = nn.Sequential(nn.BatchNorm1d(8).requires_grad_(False), nn.Linear(8, 2).eval())
         for _ in range(2):
             self.train(model)
         self.assertEqual(model[0].running_mean.abs().sum(), 0)
@@ -104,7 +135,13 @@ class OneTask(unittest.TestCase):
             model.bias.data += 1
             steps(model, optimizer, loader)
 
+        def in_between(model, optimizer, loader):
+            for batch in loader:
+                steps(model, optimizer, [batch])
+                model.bias.data += 1
+
         loops = {
+            "between two private steps": in_between,
             "had no noise": lambda model, _, loader: steps(model, self.plain, loader),
             "other examples": lambda model, optimizer, _: steps(model, optimizer, self.loader),
             "took more": lambda *parts: [steps(*parts), steps(*parts)],
@@ -115,6 +152,8 @@ class OneTask(unittest.TestCase):
         for text, loop in loops.items():
             with self.subTest(text), self.assertRaisesRegex(myelin.MyelinError, text):
                 self.train(nn.Linear(8, 2), loop)
+        with self.assertRaisesRegex(myelin.MyelinError, "max_norm"):
+            self.train(nn.Embedding(8, 2, max_norm=1))
         with self.assertRaisesRegex(myelin.MyelinError, "no sampler of its own"):
             self.train(nn.Linear(8, 2), loader=DataLoader(data(), sampler=SubsetRandomSampler([1])))
         with self.assertRaisesRegex(myelin.MyelinError, "Opacus cannot train this model: BatchNorm"):
@@ -155,7 +194,8 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
     async def test_sites_learn_and_measure_within_the_budget_with_and_without_masks(self):
         for private in (False, True):
             first, account = self.model(), self.folder / f"account-{private}"
-            training = Training(first, workers=3, rounds=2, epsilon=4, per="example", private=private)
+            masks = {"private": True, "sum_bits": 32} if private else {}
+            training = Training(first, workers=3, rounds=2, epsilon=4, per="example", **masks)
             careful = self.site(epsilon=4, per="example", account=account, private=private)
             *_, last = results = await run(training, careful, self.site(), self.site())
             self.assertGreater(last.metrics["accuracy"], 0.9)
@@ -169,7 +209,7 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
     async def test_simulated_sites_share_one_model_and_a_sample_of_them_trains(self):
         train, options = self.site()
         plan = {"epsilon": 4, "per": "example", "private": True}
-        async with Training(self.model(), workers=4, rounds=2, per_round=3, sum_bits=32, **plan) as training:
+        async with Training(self.model(), workers=4, rounds=2, per_round=3, **plan) as training:
             functions = {"evaluate": lambda task, _: options["evaluate"](task)}
             await simulate(training.tokens, lambda task, _: train(task), **functions, **plan)
             *_, last = [result async for result in training]

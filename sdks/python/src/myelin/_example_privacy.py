@@ -20,6 +20,7 @@ from torch.nn.modules.batchnorm import _BatchNorm
 from torch.utils.data import DataLoader, IterableDataset, RandomSampler, SequentialSampler
 
 from ._private_task import not_private
+from ._separable_losses import SeparableLosses
 
 # Where the state of PyTorch's generator for processors has the 624 words of its Mersenne Twister.
 _TWISTER = slice(24, 24 + 8 * 624)
@@ -34,6 +35,7 @@ class PrivateSteps:
         self._parameters, self._weights, self._progress = parameters, weights, progress
         self._steps, self._taken = int(parameters["exampleSteps"]), 0
         self._trained: list[torch.Tensor] = []
+        self._losses = SeparableLosses()
         self._hooks = ExitStack()
         self.examples = 0
 
@@ -55,6 +57,8 @@ class PrivateSteps:
         for layer in model.modules():
             if isinstance(layer, _BatchNorm):
                 self._hooks.enter_context(layer.register_forward_pre_hook(_use_stored_statistics))
+        if loss_reduction == "mean":
+            self._hooks.enter_context(model.register_forward_pre_hook(self._begin_pass))
         optimizer.zero_grad(set_to_none=True)
         private = _Optimizer(
             optimizer,
@@ -79,9 +83,16 @@ class PrivateSteps:
                 raise not_private(f"the tensor {name!r} has changed outside the private steps; {hint}")
 
     def close(self) -> None:
+        # After an exception, it stays in the thread of the function, and has no effect there.
+        self._losses.is_on = False
         self._hooks.close()
 
+    def _begin_pass(self, *_: Any) -> None:
+        if self._taken < self._steps and torch.is_grad_enabled():
+            self._losses.start()
+
     def _before(self, private: _Optimizer, sampler: _Sampler) -> None:
+        self._losses.stop()
         seen, private.examples = private.examples, None
         if seen is None:
             raise not_private("a step had no noise; use the optimizer that make_private returns")
@@ -92,12 +103,15 @@ class PrivateSteps:
             raise not_private(f"a step had other examples than its sample; {hint}")
         if self._taken == 0 and not all(_is_among(one, self._weights.values()) for one in private.params):
             raise not_private("the steps begin from other weights than those of the task; load task.tensors")
+        if not all(map(_is_same, private.params, self._trained)):
+            raise not_private(
+                "the weights have changed between two private steps; leave them to the optimizer"
+            )
 
     def _after(self, private: _Optimizer) -> None:
         self._taken += 1
         self._progress(self._taken / self._steps)
-        if self._taken == self._steps:
-            self._trained = [one.detach().to("cpu", copy=True) for one in private.params]
+        self._trained = [one.detach().clone() for one in private.params]
 
     def _wrong_count(self, taken: str) -> str:
         epochs = self._parameters.get("epochs", 1)
@@ -135,15 +149,23 @@ class _Optimizer(DPOptimizer):  # type: ignore[misc]
 
 
 def _check(model: Any, optimizer: Any, loader: Any) -> None:
-    if isinstance(optimizer, DPOptimizer):
-        raise not_private("make_private needs a plain optimizer; make a new one for each task")
+    # Its momentum may come from steps that had no noise, or that no account has counted.
+    has_stepped = any(state and float(state.get("step", 1)) > 0 for state in optimizer.state.values())
+    if has_stepped or isinstance(optimizer, DPOptimizer):
+        raise not_private(
+            "make_private needs a plain optimizer without a state; make a new one for each task"
+        )
+    if any(getattr(layer, "max_norm", None) is not None for layer in model.modules()):
+        raise not_private("an embedding with max_norm changes the rows that the examples use; leave that out")
     is_whole = type(loader.sampler) in (RandomSampler, SequentialSampler) and loader.batch_size is not None
     if isinstance(loader.dataset, IterableDataset) or not is_whole:
         hint = "give it a Dataset or a Subset, and no sampler of its own"
         raise not_private(f"the batches are drawn from the whole dataset of the loader; {hint}")
     if len(loader.dataset) == 0:
         raise not_private("the dataset of the loader is empty")
-    model.train()
+    # Opacus passes over layers that evaluate. The others, such as dropout, stay as they are.
+    for layer in model.modules():
+        layer.training |= layer is model or any(one.requires_grad for one in layer.parameters(recurse=False))
     mixes = [one for one in model.modules() if isinstance(one, _BatchNorm) and one.running_mean is None]
     if mixes or not ModuleValidator.is_valid(model):
         faults = ModuleValidator.validate(model) or ["BatchNorm without statistics mixes the examples"]
@@ -171,7 +193,11 @@ def _is_among(given: Any, known: Any) -> bool:
     """A program may name its tensors as it likes, so they are found by their values."""
     tensor = _tensor(given)
     alike = (_tensor(one) for one in known if tuple(one.shape) == tensor.shape)
-    return any(torch.allclose(tensor, one.to(tensor.dtype), 0, 0, equal_nan=True) for one in alike)
+    return any(_is_same(tensor, one.to(tensor.dtype)) for one in alike)
+
+
+def _is_same(one: torch.Tensor, other: torch.Tensor) -> bool:
+    return bool(torch.equal(one, other) or torch.allclose(one, other, 0, 0, equal_nan=True))
 
 
 def _tensor(given: Any) -> torch.Tensor:
