@@ -98,7 +98,7 @@ export const modelPieceBytes = 4 * mib
 /** The most names of metrics that one worker adds to a training of your own model, and that all of them add. */
 export const workerMetricsMax = 64
 export const trainingMetricsMax = 256
-/** The figures of single workers that a checkpoint or a record keeps, in bytes of JSON. Those of older rounds give way. */
+/** The figures of single workers that a training keeps, in bytes of JSON. Those of older rounds give way. */
 export const siteFiguresBytesMax: number = 2 ** 20
 /** A metric beyond this does not count. So every mean and every difference of two is finite. */
 export const metricValueMax = 1e100

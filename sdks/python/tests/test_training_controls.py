@@ -103,6 +103,11 @@ class Controls(unittest.IsolatedAsyncioTestCase):
         self.command("export", str(self.folder / "sites.csv"), "--by-site")
         rows = list(csv.reader((self.folder / "sites.csv").read_text().splitlines()))
         self.assertIn(["1", "site-1", weak.id, "evaluate", "8", "accuracy", "0.125"], rows)
+        self.command("export", str(self.folder / "model.safetensors"))
+        self.assertNotRegex((self.folder / "model.safetensors").read_bytes(), rb"site-1|0\.125")
+        await run(Training(self.first, workers=2, rounds=2, home=self.folder / "training"), site(8), site(2))
+        results = json.loads(self.command("status", "--json"))["results"]
+        self.assertEqual([len(result["sites"]) for result in results], [2, 2, 2])
 
     async def test_a_function_replaces_the_mean(self):
         seen = []
@@ -134,13 +139,34 @@ class Controls(unittest.IsolatedAsyncioTestCase):
         with self.assertRaisesRegex(myelin.MyelinError, 'aggregation of round 1.*"w" contains NaN'):
             await run(Training(self.first, workers=1, aggregate=lambda *_: broken), (adding(1), {}))
 
+    async def test_an_exception_of_such_a_function_is_raised(self):
+        training = Training(self.first, workers=1, aggregate=lambda *_: 1 / 0)
+        with self.assertRaises(ZeroDivisionError):
+            async with training, myelin.Agent() as agent:
+                working = asyncio.create_task(work(agent, training.tokens[0], adding(1)))
+                self.addCleanup(working.cancel)
+                await asyncio.wait_for(anext(result async for result in training if result.round), 20)
+
+    async def test_a_training_can_end_while_it_aggregates(self):
+        async def ending(_round, before, _updates):
+            training.end()
+            await asyncio.sleep(0.5)
+            return before
+
+        training = Training(self.first, workers=1, aggregate=ending)
+        await run(training, (adding(1), {}))
+        self.assertEqual(training.weights()["w"][0], 0)
+
     async def test_frozen_weights_stay_whatever_a_site_returns(self):
         first = {"body.0": np.ones(4, "f4"), "body.1": np.ones(4, "f4"), "head": np.zeros(4, "f4")}
+
+        def mean(_round, before, updates):
+            return {name: np.mean([one.weights()[name] for one in updates], axis=0) for name in before}
 
         def only_head(task):
             return Update({"head": task.tensors["head"] + 4}, 1)
 
-        training = Training(first, workers=2, rounds=1, frozen=["body.*"], server_rate=0.5)
+        training = Training(first, workers=2, rounds=1, frozen=["body.*"], server_rate=0.5, aggregate=mean)
         await run(training, (adding(2), {}), (only_head, {}))
         found = {name: one[0] for name, one in training.weights().items()}
         self.assertEqual(found, {"body.0": 1, "body.1": 1, "head": 1.5})

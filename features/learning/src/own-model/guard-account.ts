@@ -10,6 +10,7 @@ import { modelDelta } from './model-budget.ts'
 export interface AccountParts {
   readonly epsilon?: number | undefined
   readonly delta?: number | undefined
+  readonly per?: 'site' | 'example' | undefined
   readonly store?: Store | undefined
   /** Records what is spent if there is no `store`, and limits nothing. */
   readonly home?: Store | undefined
@@ -18,6 +19,8 @@ export interface AccountParts {
   /** Hears what only the user of this worker may know. */
   readonly onNote: (note: string, event?: string) => void
 }
+
+const isSampled = (use: PrivacyUse): boolean => 'rate' in use && use.rate < 1
 
 export class GuardAccount {
   readonly #parts: AccountParts
@@ -54,8 +57,17 @@ export class GuardAccount {
     const { epsilon, store } = this.#parts
     if (epsilon !== undefined && (store ?? this.#recordIn) === undefined)
       this.#warn('this worker keeps no privacy account, so each start has its whole budget again')
+    const checkUnit = (account: TaskAccount | undefined) => {
+      // Only a task that hides single examples draws samples.
+      if (!uses.some(isSampled) && account?.uses.some(isSampled))
+        this.#warn(
+          'the account of this worker has tasks that hid only single examples, so its total holds for each example, and not for all its data',
+        )
+    }
+    if (this.#parts.per !== 'example') checkUnit(this.#enforced)
     await this.#record((account) => {
       if (account.spent === 0) return
+      checkUnit(account)
       const [before, total] = [account.spent, account.spentWith(uses)].map((one) => one.toFixed(2))
       this.#warn(
         `the account of this worker has ε = ${before} from earlier tasks, and this training brings the total to ${total}; to enforce a budget on the total, give "epsilon" and name its folder as "account"`,

@@ -1,5 +1,6 @@
 // The state of a training between two rounds: the weights as a safetensors file, which has the results of the
-// rounds and the places of the workers among its texts. So the checkpoint is also the file that a user takes away.
+// rounds and the places of the workers among its texts. So the checkpoint is also the file that a user takes away,
+// and has neither the names nor the figures of single workers.
 
 import type { Logger, Store } from '@myelin/base'
 import type { Member } from '../rounds/roster.ts'
@@ -8,20 +9,20 @@ import type { GlobalModel } from './global-model.ts'
 import { isMetric } from './metric-means.ts'
 import { differenceOf, type Tensors } from './model.ts'
 import type { ModelRound } from './model-events.ts'
+import type { LastSum } from './narrow-sum.ts'
 
 /** Where the checkpoint lies in a store. */
 export const modelCheckpointPath = 'model.safetensors'
 
 const roundsKey = 'myelin.rounds'
 const workersKey = 'myelin.workers'
-const unitKey = 'myelin.sum-unit'
+const sumKey = 'myelin.last-sum'
 
 interface Progress {
   readonly rounds: readonly ModelRound[]
   /** Earlier versions have stored none. */
   readonly members: readonly Member[]
-  /** That of the next sum of 32 bits. */
-  readonly sumUnit?: number | undefined
+  readonly lastSum?: LastSum | undefined
 }
 
 /** With `putParts`, a checkpoint needs no copy of the weights. It must not keep the parts. */
@@ -32,16 +33,14 @@ export interface CheckpointStore extends Store {
 export async function saveModel(
   store: CheckpointStore,
   model: GlobalModel,
-  { rounds, members, sumUnit }: Progress,
+  { rounds, members, lastSum }: Progress,
 ): Promise<void> {
-  const workers = JSON.stringify(
-    members.map(({ agent, name, tookMs }) => ({ agent, name, tookMs })),
-  )
+  const workers = JSON.stringify(members.map(({ agent, tookMs }) => ({ agent, tookMs })))
   const metadata = {
     format: 'pt',
-    [roundsKey]: JSON.stringify(rounds),
+    [roundsKey]: JSON.stringify(rounds.map(({ sites: _, ...means }) => means)),
     [workersKey]: workers,
-    ...(sumUnit && { [unitKey]: String(sumUnit) }),
+    ...(lastSum && { [sumKey]: JSON.stringify(lastSum) }),
   }
   if (store.putParts === undefined)
     return await store.put(modelCheckpointPath, await model.encode(metadata))
@@ -61,7 +60,7 @@ export async function loadModel(
   const {
     [roundsKey]: text,
     [workersKey]: workers = '[]',
-    [unitKey]: unit,
+    [sumKey]: sum,
   } = safetensorsMetadata(file)
   if (!weights.ok || text === undefined) return undefined
   if (differenceOf(weights.value, first) !== undefined) return undefined
@@ -75,6 +74,6 @@ export async function loadModel(
     tensors: weights.value,
     rounds,
     members: JSON.parse(workers),
-    sumUnit: Number(unit) || undefined,
+    lastSum: sum === undefined ? undefined : JSON.parse(sum),
   }
 }

@@ -148,7 +148,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     this.#check.skip(saved?.members ?? [])
     await this.#model.open(saved?.tensors)
     this.#rounds = saved?.rounds ?? []
-    if (plan.sumBits === 32) this.#steps.sumUnit = saved?.sumUnit
+    if (plan.sumBits === 32) this.#steps.lastSum = saved?.lastSum
     this.#workers.roster.restore(saved?.members ?? [])
     this.#workers.isResuming = saved !== undefined
     return saved !== undefined
@@ -220,7 +220,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     return saveModel(this.#options.store, this.#model, {
       rounds: this.#rounds,
       members,
-      sumUnit: this.#steps.sumUnit,
+      lastSum: this.#steps.lastSum,
     })
   }
 
@@ -284,7 +284,10 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     const rounds = all - this.done()
     const tasks = { rounds, measurements: rounds + before }
     if (privacy === undefined) return tasks
-    return coveredTasks(tasks, (some) => this.#account!.covers(usesOf(privacy, some)))
+    const covers = (some: TaskCounts) => this.#account!.covers(usesOf(privacy, some))
+    if (covers(tasks)) return tasks
+    // A round takes place even if its measurement cannot.
+    return coveredTasks({ rounds, measurements: tasks.measurements - 1 }, covers)
   }
 
   /** Resolves to false if the budget does not cover these tasks. */
@@ -302,8 +305,10 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   /** Where whole workers are hidden, a measurement would have no noise. */
   async #measured(input: RoundInput): Promise<Measured> {
     const { privacy } = this.#options.plan
-    if (hidesWorkers(privacy) || !(await this.#spend({ measurements: 1 }))) return { metrics: {} }
-    return await this.#steps.measure(input)
+    if (hidesWorkers(privacy)) return { metrics: {} }
+    if (await this.#spend({ measurements: 1 })) return await this.#steps.measure(input)
+    this.#warn(`round ${input.round} has no metrics, since the privacy budget does not cover them`)
+    return { metrics: {} }
   }
 
   /** Has the weights measured. Round 0 has not trained. */

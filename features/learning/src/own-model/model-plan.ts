@@ -47,8 +47,8 @@ export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): voi
   check(noiseRatioMax > 0, 'the bound on the noise must be above 0')
   const { sumBits = 64 } = plan
   check(sumBits === 32 || sumBits === 64, 'a masked sum can have 32 or 64 bits')
-  const isNarrowUsable = isPrivate === true && !hidesWorkers(privacy)
-  const needs = 'a private training without noise for whole workers'
+  const isNarrowUsable = isPrivate === true && !hidesWorkers(privacy) && sample === undefined
+  const needs = 'a private training of all workers, without noise for whole workers'
   check(sumBits === 64 || isNarrowUsable, `a sum of 32 bits needs ${needs}`)
   if (compression === undefined) return
   const names = Object.keys(modelCompressions).join(', ')

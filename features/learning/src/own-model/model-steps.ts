@@ -1,8 +1,10 @@
 // The two steps of a round, in plain sight or as masked sums.
 
+import { withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
 import { aggregationMembersMin } from '../limits.ts'
+import type { Member } from '../rounds/roster.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import { inTurns } from '../secure-aggregation/long-work.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
@@ -14,7 +16,7 @@ import { examplesOfSum, withSum } from './model-change.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import type { ModelStep } from './model-step.ts'
 import type { ModelWorkers, RoundInput } from './model-workers.ts'
-import { narrowLength, readNarrowSum, unitFor } from './narrow-sum.ts'
+import { type LastSum, narrowLength, readNarrowSum, unitFor } from './narrow-sum.ts'
 import { RoundUpdates, type WorkerUpdate } from './round-updates.ts'
 import type { Figures } from './site-figures.ts'
 import { UnnamedFiles } from './transfer/unnamed-file.ts'
@@ -51,8 +53,8 @@ export class ModelSteps implements AsyncDisposable {
   readonly #options: StepsOptions
   readonly #disk: UnnamedFiles
   readonly #means = new MetricMeans()
-  /** Set once a sum of 32 bits can be scaled by the examples of an earlier round. */
-  sumUnit: number | undefined
+  /** A sum of 32 bits is scaled by the examples of the round before, so it needs the workers of that round. */
+  lastSum: LastSum | undefined
 
   constructor(workers: ModelWorkers, options: StepsOptions) {
     this.#workers = workers
@@ -84,14 +86,19 @@ export class ModelSteps implements AsyncDisposable {
   }
 
   async #combine(input: RoundInput, updates: readonly WorkerUpdate[], memory?: ArrayBuffer) {
-    const { aggregate } = this.#options
+    const { aggregate, clock, signal } = this.#options
     if (aggregate === undefined) return await input.model.combine(updates, memory)
     const { roster } = this.#workers
     const named = updates.map((one) => ({
       ...one,
       name: one.worker && roster.find(one.worker)?.name,
     }))
-    const own = { update: await aggregate(input, named), examples: 1 }
+    const update = await withDeadline(aggregate(input, named), {
+      clock,
+      signal,
+      what: 'the aggregation',
+    })
+    const own = { update, examples: 1 }
     const verdict = await input.model.check(own)
     if ('reason' in verdict) {
       const message = `the aggregation of round ${input.round} gave no usable weights: ${verdict.detail}`
@@ -107,7 +114,8 @@ export class ModelSteps implements AsyncDisposable {
 
   async #trainMasked(input: RoundInput, keepPayment: () => void): Promise<Trained> {
     const model = input.model.trained
-    const { sumUnit } = this
+    const isKnown = ({ agent }: Member) => this.lastSum?.workers.includes(agent)
+    const sumUnit = this.#workers.roster.present.every(isKnown) ? this.lastSum?.unit : undefined
     const values = { ...input.values, ...(sumUnit && { sumUnit }) }
     const step = await this.#workers.step({ ...input, values }, new HeldResults('train'))
     const tooFew = { step, fault: 'has too few updates for a masked sum' }
@@ -134,7 +142,8 @@ export class ModelSteps implements AsyncDisposable {
     const fault = this.#lackOf(step)
     if (fault !== undefined) return { step, fault }
     await this.#combine(input, [{ update: tensors, examples }], sum.value.buffer as ArrayBuffer)
-    if (this.#plan.sumBits === 32) this.sumUnit = unitFor(examples)
+    if (this.#plan.sumBits === 32)
+      this.lastSum = { unit: unitFor(examples), workers: [...step.counted] }
     return { step }
   }
 

@@ -227,7 +227,9 @@ export class ModelWorkers implements AsyncDisposable {
     const { privacy, isPrivate } = this.#options.plan
     const isCostly = privacy !== undefined && isPrivate !== true
     const starts = this.#starts.count(worker, this.#metadataOf(worker))
-    if (starts <= (isCostly ? 1 : taskStartsMax)) return true
+    // A task that has failed has released nothing.
+    const paid = 1 + (this.#starts.failures.get(worker) ?? 0)
+    if (starts <= Math.min(isCostly ? paid : taskStartsMax, taskStartsMax)) return true
     const costly = 'has lost its task, and the budget covers no second one'
     step.end(worker, isCostly ? costly : 'has lost its connection too often')
     return false
@@ -253,6 +255,8 @@ export class ModelWorkers implements AsyncDisposable {
     const hasOther = open?.step.awaits(from) === true || this.#sum?.taskOf(from) !== undefined
     if (state === 'failed' && (isCurrent || (this.isResuming && !hasOther))) {
       const reason = `has failed: ${shownDetail(detail)}`
+      const { failures } = this.#starts
+      if (!this.roster.refusals.has(from)) failures.set(from, 1 + (failures.get(from) ?? 0))
       if (payload.metrics?.isRefusal === undefined) this.#lose(from, taskId, reason)
       else this.#remove(from, taskId, reason)
     }

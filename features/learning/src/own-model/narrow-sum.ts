@@ -3,6 +3,7 @@
 // and the examples follow in the exact form of model-change.ts. Each of those words is sent as two halves, whose sums
 // cannot overflow.
 
+import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
 import { type LongWork, sliceLength } from '../secure-aggregation/long-work.ts'
 import type { Tensor } from '../tensors/safetensors.ts'
@@ -25,6 +26,11 @@ interface Terms {
   readonly unit: number
   readonly examples: number
   readonly members: number
+}
+
+export interface LastSum {
+  readonly unit: number
+  readonly workers: readonly AgentId[]
 }
 
 /** A power of two tells the workers little about the examples of the others. */

@@ -29,7 +29,7 @@ export function sitesOf(
   })
 }
 
-/** Files are written after each round, so they keep these figures only for the latest rounds. */
+/** Workers choose how large their figures are, so only those of the latest rounds are kept. */
 export function withRecentSites<Round extends { readonly sites?: unknown }>(
   rounds: readonly Round[],
 ): Round[] {

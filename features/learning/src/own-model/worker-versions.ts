@@ -52,6 +52,9 @@ export function weightsFor(
 export class TaskStarts {
   readonly #last = new Map<AgentId, { readonly start: string; readonly count: number }>()
 
+  /** How often each worker has said that a start of its task has failed. */
+  readonly failures: Map<AgentId, number> = new Map()
+
   /** Call it each time that the task leaves. */
   count(worker: AgentId, metadata: Uint8Array): number {
     const start = hexEncode(metadata.subarray(1, 1 + startIdBytes))

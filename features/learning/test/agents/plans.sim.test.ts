@@ -298,3 +298,40 @@ test(
     assert.equal(trained, 9)
   },
 )
+
+test('with noise and no masks, a site that has failed gets its task again', slow, async (t) => {
+  const scene = new VirtualTraining(t)
+  await scene.coordinate({ model, plan: { workers: 2, quorum: 2, ...noisy(2) } })
+  const { ended } = await scene.work({
+    train: (task) => (task.round === 2 ? assert.fail('the card is full') : adding(0).train(task)),
+  })
+  await scene.work(adding(0))
+  const { rounds } = await scene.finish(hourMs, async () => {
+    await ended
+    await scene.workAgain(0, adding(0))
+  })
+  assert.equal(rounds[2]?.updates, 2)
+})
+
+test('a sum has 64 bits in a round with a site that the one before lacked', slow, async (t) => {
+  const scene = new VirtualTraining(t)
+  await scene.coordinate({ model, plan: { workers: 4, rounds: 2, isPrivate: true, sumBits: 32 } })
+  for (const _ of [1, 2, 3]) await scene.work(adding(1, 20))
+  await scene.work({ train: (task) => adding(1, task.round === 1 ? 0 : 1e5).train(task) })
+  const { model: last, rounds } = await scene.finish(minuteMs)
+  assert.deepEqual([last.weights[0], rounds[2]?.updates], [2, 4])
+})
+
+test(
+  'a budget for all data of a site says that its account has single examples',
+  slow,
+  async (t) => {
+    const [store, { logger, said }] = [memoryStore(), notes()]
+    await (await TaskAccount.open(budget, store)).spend({ rate: 0.01, steps: 10, noise: 2 })
+    const scene = new VirtualTraining(t)
+    await scene.coordinate({ model, plan: { workers: 1, ...noisy(1) } })
+    await scene.work({ ...adding(0), epsilon: 20, store, logger })
+    await scene.finish(minuteMs)
+    assert.match(said.join(), /holds for each example, and not for all its data/)
+  },
+)

@@ -1,4 +1,4 @@
-"""``with_myelin.py plain|private|narrow [WORKER]`` is the coordinator or a worker, as the guide shows them."""
+"""``with_myelin.py plain|private|narrow [WORKER]`` is the coordinator or a worker, as in the guide."""
 
 import asyncio
 import sys

@@ -112,9 +112,16 @@ def weights_of(model: Any, has_noise: bool) -> tuple[Mapping[str, Any], list[str
 
 
 def shapes_of(path: Path) -> dict[str, list[int]]:
+    return {name: entry["shape"] for name, entry in _header_of(path).items() if name != "__metadata__"}
+
+
+def frozen_of(path: Path) -> set[str]:
+    return set(json.loads(_header_of(path).get("__metadata__", {}).get(FROZEN_KEY, "[]")))
+
+
+def _header_of(path: Path) -> dict[str, Any]:
     with path.open("rb") as file:
-        header = json.loads(file.read(struct.unpack("<Q", file.read(8))[0]))
-    return {name: entry["shape"] for name, entry in header.items() if name != "__metadata__"}
+        return dict(json.loads(file.read(struct.unpack("<Q", file.read(8))[0])))
 
 
 def _in_process(pid: int, remove: Any, *arguments: Any, **options: Any) -> None:

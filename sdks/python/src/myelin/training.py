@@ -28,7 +28,7 @@ from typing import TYPE_CHECKING, Any
 from . import _runtime
 from ._pieces import printable
 from ._training_aggregation import Aggregate, SiteUpdate, answer
-from ._training_files import RoundFiles, WeightsFile, shapes_of, weights_of, write_first
+from ._training_files import RoundFiles, WeightsFile, frozen_of, shapes_of, weights_of, write_first
 from ._training_logs import logger_for
 from ._training_results import Progress, Round, SiteResult, progress_of, round_of
 from .errors import MyelinError
@@ -212,9 +212,10 @@ class Training:
         copy = self._home / _FIRST
         if not copy.exists():
             return str(self._first)
-        if shapes_of(copy) != shapes_of(self._first):
-            message = f"the training in {self._home} has other tensors; name another folder as home"
-            raise MyelinError("CLI_HOME", message, "usage")
+        for what, read in (("tensors", shapes_of), ("frozen tensors", frozen_of)):
+            if read(copy) != read(self._first):
+                message = f"the training in {self._home} has other {what}; name another folder as home"
+                raise MyelinError("CLI_HOME", message, "usage")
         if not filecmp.cmp(copy, self._first, shallow=False):
             log.warning(
                 "the training in %s goes on from its stored weights, not from the given ones; "
@@ -273,8 +274,13 @@ class Training:
             values = await values if inspect.isawaitable(values) else values
             process.stdin.write(f"{_json(dict(values))}\n".encode())
         elif line.get("event") == "aggregation-wanted" and self.__aggregate and process.stdin is not None:
-            await answer(line, self.__aggregate, self._types)
-            process.stdin.write(b"{}\n")
+            try:
+                await answer(line, self.__aggregate, self._types)
+                process.stdin.write(b"{}\n")
+            except Exception:
+                # A training that is ending has removed the files, and needs no answer.
+                if not self.__is_ending:
+                    raise
         elif line.get("event") == "listening":
             self.__files.remove_earlier()
         elif line.get("event") == "token":

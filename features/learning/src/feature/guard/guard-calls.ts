@@ -34,14 +34,7 @@ export async function answerGuardCalls(
   prepare: (resources: AsyncDisposableStack) => Promise<Omit<GuardParts, 'onNote'>>,
 ): Promise<void> {
   const input = new Input(stream)
-  const write = (header: object, body: Uint8Array = emptyBytes) => {
-    const text = utf8Encode(JSON.stringify(header))
-    const lengths = Buffer.alloc(8)
-    lengths.writeUInt32LE(text.length, 0)
-    lengths.writeUInt32LE(body.length, 4)
-    output.write(Buffer.concat([lengths, text]))
-    output.write(body)
-  }
+  const write = (header: object, body?: Uint8Array) => writeFrame(output, header, body)
   try {
     await using resources = new AsyncDisposableStack()
     const parts = await prepare(resources)
@@ -58,6 +51,15 @@ export async function answerGuardCalls(
     write({ error: { code: error.code, message: error.message } })
     await input.frame().catch(() => {})
   }
+}
+
+export function writeFrame(output: GuardLink['output'], header: object, body = emptyBytes): void {
+  const text = utf8Encode(JSON.stringify(header))
+  const lengths = Buffer.alloc(8)
+  lengths.writeUInt32LE(text.length, 0)
+  lengths.writeUInt32LE(body.length, 4)
+  output.write(Buffer.concat([lengths, text]))
+  output.write(body)
 }
 
 async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {

@@ -66,6 +66,8 @@ async function siteNoise(plan: ModelPlan, given: Given, budget: Budget): Promise
 
 /** An epoch has as many steps as in Opacus. */
 async function exampleNoise(plan: ModelPlan, given: Given, budget: Budget): Promise<Noise> {
+  if (given['max-noise'] !== undefined)
+    throw usageError('--max-noise is for the noise that hides whole sites; leave it out')
   const rate = aboveZero('sample-rate', given['sample-rate']) ?? sampleRateByDefault
   if (rate < taskClipMin || rate > 1)
     throw usageError(`--sample-rate must be from ${taskClipMin} to 1`)

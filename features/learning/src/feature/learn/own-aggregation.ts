@@ -29,7 +29,7 @@ export function askingProgram(home: string, input: ProgramInput): Aggregate {
       for (const [at, { update, worker: agent, ...figures }] of updates.entries())
         files.push({ agent, ...figures, file: await write(`update-${at}`, update) })
       const [weights, result] = [
-        await write('before', model.file),
+        await write('before', model.trained),
         join(folder, 'next.safetensors'),
       ]
       const question = { event: 'aggregation-wanted', round, weights, updates: files, result }

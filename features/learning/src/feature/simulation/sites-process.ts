@@ -7,8 +7,9 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { concatBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import { concatBytes, utf8Decode } from '@myelin/base'
 import { usageError } from '@myelin/command'
+import { writeFrame } from '../guard/guard-calls.ts'
 import { type GuardHost, type GuardOptions, serveGuardOn } from '../guard/guard-process.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { orProgramGone } from '../swarm/parent.ts'
@@ -50,7 +51,7 @@ export async function serveSites(parts: Sites, stop: AbortSignal): Promise<void>
   }
   if (signal.aborted) return
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true })
-  writeFrame({ doors })
+  writeFrame(process.stdout, { doors })
   await serveGuards(parts, agents, signal).catch((error: unknown) => {
     if (!signal.aborted) throw error
   })
@@ -67,7 +68,7 @@ async function serveGuards(parts: Sites, agents: readonly TrainingAgent[], signa
       if (bytes.length === 0) {
         guards.delete(site)
         if (guard !== undefined) await endGuard(guard)
-        writeFrame({})
+        writeFrame(process.stdout, {})
       } else if (guard !== undefined) guard.input.push(bytes)
       else {
         words.push(bytes)
@@ -103,11 +104,4 @@ function signingAs({ id, security }: TrainingAgent, host: TrainingHost): GuardHo
     createAgent: async (options) =>
       options.home === undefined ? borrowed : await host.createAgent(options),
   }
-}
-
-function writeFrame(header: object): void {
-  const text = utf8Encode(JSON.stringify(header))
-  const lengths = Buffer.alloc(8)
-  lengths.writeUInt32LE(text.length, 0)
-  process.stdout.write(Buffer.concat([lengths, text]))
 }
