@@ -1,7 +1,8 @@
 // The stages of one agent: stored ones, and those of running commands. Peers call a stage with message
 // types of its own, so it has no connections as the other shares do.
 
-import { shellWord } from '@myelin/base'
+import { commandVariable } from '@myelin/command/python'
+import type { Carried } from '@myelin/command/surroundings'
 import { doorPath } from '@myelin/door/socket'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -10,7 +11,6 @@ import { sharesMax } from '../limits.ts'
 import { everyRole, stageType } from '../names.ts'
 import type { StageProgram } from '../stage/stage-process.ts'
 import { type StageEvent, StageRun } from '../stage/stage-run.ts'
-import type { Carried } from '../surroundings.ts'
 import type { SharesHost } from './host.ts'
 
 export interface StageTerms extends StageProgram, Omit<Carried, 'authorities'> {
@@ -61,7 +61,7 @@ export class Stages {
       door: ownCommand ? undefined : doorPath(home.path),
       environment: {
         ...terms.environment,
-        ...(ownCommand && { MYELIN_COMMAND: ownCommand.map(commandWord).join(' ') }),
+        ...(ownCommand && { MYELIN_COMMAND: commandVariable(ownCommand) }),
       },
       owners: terms.roles.includes(everyRole) ? undefined : [fabric.id, ...terms.peers],
     }
@@ -113,11 +113,6 @@ export class Stages {
 /** What is served, for people. */
 export function stageTarget({ layers, model }: StageProgram): string {
   return `${layers ? `layers ${layers.first}-${layers.last}` : 'all layers'} of ${model}`
-}
-
-/** As myelin/_runtime.py splits the variable. */
-function commandWord(word: string): string {
-  return process.platform === 'win32' ? `"${word}"` : shellWord(word)
 }
 
 export function requireStageRoles(roles: readonly string[]): void {

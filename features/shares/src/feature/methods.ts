@@ -2,6 +2,7 @@
 // may call them. Pure.
 
 import { about, custom, oneOf, optional, type RecordOf, record } from '@myelin/base/check'
+import type { Confinement } from '@myelin/command/surroundings'
 import { type MethodDeclarations, type MethodsOf, objectOf, option } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { Progress, Sent } from '../files/send-files.ts'
@@ -9,7 +10,6 @@ import type { Skipped, Source } from '../files/source-files.ts'
 import type { Link } from '../link.ts'
 import type { ShareEvent } from '../service.ts'
 import type { StageEvent } from '../stage/stage-run.ts'
-import type { Confinement } from '../surroundings.ts'
 import type { Offer } from './offers.ts'
 import { changeable, name, planSchemas, text, texts } from './plan-schemas.ts'
 import type { StoredShare } from './stored/stored-report.ts'

@@ -3,11 +3,16 @@
 
 import { addAbortListener } from 'node:events'
 import { describeError, withDeadline } from '@myelin/base'
+import {
+  confinementOf,
+  lostConfinement,
+  lostPriority,
+  lostWarning,
+} from '@myelin/command/surroundings'
 import type { MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
-import { confinementOf, lostConfinement, lostPriority, lostWarning } from '../surroundings.ts'
 import { notOffered, type ShareTerms } from './agent-shares.ts'
 import { requireStageRoles } from './agent-stages.ts'
 import type { Asking, Change, ForwardEvent, OwnerEvent, ShareMethods, Stored } from './methods.ts'

@@ -5,9 +5,9 @@ import { createInterface } from 'node:readline'
 import { parseBoundedJson, redactUrls, shellWord } from '@myelin/base'
 import { type Checked, count, openRecord, text } from '@myelin/base/check'
 import type { ProcessGroups } from '@myelin/command/processes'
+import { type Carried, surrounded } from '@myelin/command/surroundings'
 import { ShareError } from '../errors.ts'
 import { descriptionBytesMax, nameBytesMax } from '../limits.ts'
-import { type Carried, surrounded } from '../surroundings.ts'
 
 export interface StageProgram {
   /** The absolute path of the interpreter. */

@@ -9,7 +9,7 @@ import {
   lostConfinement,
   lostWarning,
   ownUmask,
-} from '../../surroundings.ts'
+} from '@myelin/command/surroundings'
 import type { PlanTerms } from '../share-plans.ts'
 
 type Method = keyof PlanTerms

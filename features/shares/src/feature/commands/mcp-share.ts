@@ -3,9 +3,9 @@
 import { existsSync } from 'node:fs'
 import { linkedPath, printable, usageError } from '@myelin/command'
 import { type Environment, requireProgram } from '@myelin/command/processes'
+import { forNetworks, inherited, variableOf } from '@myelin/command/variables'
 import { define, lifetime } from './agent-calls.ts'
 import { keepSharing, offeredOf, peerOption, repeated, sharingOptions, warn } from './sharing.ts'
-import { forNetworks, inherited, variableOf } from './variables.ts'
 
 export const mcpShare = define({
   name: 'mcp share',

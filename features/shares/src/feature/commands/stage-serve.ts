@@ -3,6 +3,7 @@
 import { basename } from 'node:path'
 import { readSize } from '@myelin/base'
 import { CliError, numberOption, ownProgram, printableReason, usageError } from '@myelin/command'
+import { findPython, pythonEnvironment } from '@myelin/command/python'
 import { listedMax } from '../../limits.ts'
 import { dtypes, everyRole } from '../../names.ts'
 import type { ServedLayers } from '../../stage/stage-process.ts'
@@ -19,7 +20,7 @@ import {
   storeOption,
   warn,
 } from './sharing.ts'
-import { findModel, findPython, stageEnvironment } from './stage-python.ts'
+import { findModel } from './stage-model.ts'
 
 const text = (value: string, describes: string) => ({ kind: 'text', value, describes }) as const
 
@@ -68,7 +69,7 @@ export const stageServe = define({
       revision,
       threads: numberOption('threads', options.threads, { min: 1, max: listedMax }),
       memoryBytesMax: memoryOf(options.memory),
-      environment: stageEnvironment(environment, options.env),
+      environment: pythonEnvironment(environment, options.env),
       python: await findPython(options.python, environment),
     }
     await (options.store ? storeStage : keepServing)(context, terms)

@@ -1,13 +1,14 @@
-// The interpreter, the variables and the model of a stage. The agent starts it in another folder, and
+// The interpreter and the variables of a Python process. The agent starts it in another folder, and
 // perhaps after a reboot, so every path becomes absolute.
 
 import { execFile } from 'node:child_process'
-import { statSync } from 'node:fs'
 import { basename, delimiter, isAbsolute } from 'node:path'
 import { promisify } from 'node:util'
-import { CliError, linkedPath, printable } from '@myelin/command'
-import { type Environment, requireProgram } from '@myelin/command/processes'
-import { answerMs } from '../../limits.ts'
+import { shellWord } from '@myelin/base'
+import { CliError } from '../errors.ts'
+import { linkedPath } from '../linked-path.ts'
+import { printable } from '../terminal/output.ts'
+import { type Environment, requireProgram } from './process-groups.ts'
 import { forNetworks, inherited, variableOf } from './variables.ts'
 
 /** What chooses the packages, the model, the device and the threads. */
@@ -15,11 +16,10 @@ const forModels =
   /^(?:(?:HF|HUGGING_?FACE|TRANSFORMERS|(?:PY)?TORCH|CUDA|HIP|ROCR|HSA|OMP|MKL)_\w+|PYTHON\w+|(?:DY)?LD_LIBRARY_PATH|XDG_CACHE_HOME|NO_PROXY|no_proxy)$/
 const pathLists = /^(?:PYTHON|(?:DY)?LD_LIBRARY_)?PATH$/
 const paths = /_(?:HOME|CACHE|PATH|FILE|DIR|BUNDLE)$|^PYTHON(?:USERBASE|PYCACHEPREFIX)$/
-/** A name on Hugging Face, with or without its owner. */
-const modelName = /^\w[\w.-]*(?:\/\w[\w.-]*)?$/
+const answerMs = 60_000
 
 /** `added` are the values of `--env`. */
-export function stageEnvironment(
+export function pythonEnvironment(
   own: Environment,
   added: readonly string[],
 ): Record<string, string> {
@@ -61,11 +61,9 @@ export async function findPython(written: string | undefined, own: Environment):
   throw new CliError('CLI_INPUT', `there is no Python "${printable(python)}" to run; ${advice}`)
 }
 
-/** A folder wins over a name, as it does in Transformers. */
-export function findModel(written: string, own: Environment): string {
-  const isFolder = written !== '' && statSync(written, { throwIfNoEntry: false })?.isDirectory()
-  if (isFolder) return linkedPath(written, own)
-  if (modelName.test(written)) return written
-  const message = `"${printable(written)}" is neither a folder nor the name of a model on Hugging Face`
-  throw new CliError('CLI_INPUT', message)
+/** The value of MYELIN_COMMAND for these words, as myelin/_runtime.py splits it. */
+export function commandVariable(words: readonly string[]): string {
+  return words
+    .map((word) => (process.platform === 'win32' ? `"${word}"` : shellWord(word)))
+    .join(' ')
 }

@@ -1,7 +1,7 @@
 // The variables that a command gives to a process that its agent starts.
 
-import { usageError } from '@myelin/command'
-import type { Environment } from '@myelin/command/processes'
+import { usageError } from '../errors.ts'
+import type { Environment } from './process-groups.ts'
 
 /** What programs need to start, and clients of MCP pass too. */
 export const inherited: readonly string[] = (
