@@ -260,6 +260,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/split-chat.ts',
       summary: 'start SmolLM2 in three stages with the command, and call it with the AI SDK',
     },
+    'standing-sites': {
+      file: 'lab/trials/standing-sites.ts',
+      summary: 'run three experiments at three sites in namespaces, with reboots; needs root',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',

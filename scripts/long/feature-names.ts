@@ -30,7 +30,12 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'features/htx': ['htx', command('fingerprint')],
   'features/inference': ['inference', command('model', 'serve', 'ask')],
   'features/jobs': [word('jobs?'), command('work')],
-  'features/learning': [word('learn(?:ing)?'), '\\btraining', command('swarm')],
+  'features/learning': [
+    word('learn(?:ing)?'),
+    '\\btraining',
+    command('swarm'),
+    command('site', '[a-z]+'),
+  ],
   'features/lint': ['\\blint'],
   'features/mix': [word('mix(?:es|net)?')],
   'features/onion': ['onion'],

@@ -169,6 +169,11 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     minutes: 4,
     weight: 2,
   },
+  'standing-sites': {
+    summary: 'three sites join once, and run experiments across reboots within their budgets',
+    ...tool('standing-sites'),
+    minutes: 3,
+  },
   storm: {
     summary: 'every feature under kills, full disks, wrong clocks, restores and upgrades',
     ...tool('storm', '--minutes', '5'),

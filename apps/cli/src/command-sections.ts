@@ -47,7 +47,7 @@ export const commandSections: readonly CommandSection[] = [
   ),
   section('experimental', 'Networks', 'topology, firewall, bundle'),
   section('experimental', 'Anonymity', 'onion, dark, mix, htx, credential'),
-  section('experimental', 'Federated learning', 'learn, swarm, model'),
+  section('experimental', 'Federated learning', 'learn, site, swarm, model'),
   section('experimental', 'Language models', 'stage'),
   others,
   section('internal', 'Tools', 'hook, bench, conformance, fingerprint, maelstrom-node'),

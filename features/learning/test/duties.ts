@@ -26,7 +26,55 @@ async function interrupt({ ann }: Scene): Promise<() => void> {
   return () => writeFileSync(path, text)
 }
 
+const inFile = (name: string, title: string) => ({
+  path: `features/learning/test/sites/${name}.test.ts`,
+  title,
+})
+const restored = inFile('approvals', 'a restored site keeps its terms, and has no approvals')
+const changes = inFile(
+  'commands.e2e',
+  'a site changes its terms and leaves, whether its agent runs or not',
+)
+const ends = inFile(
+  'approvals',
+  'a second join cannot drop the terms, and the end keeps the privacy account',
+)
+
+const siteUse: Use = {
+  title: 'Standing sites',
+  feature: 'sites',
+  duties: {
+    restart: {
+      says: 'Keeps its terms and approvals, and goes on with its experiment.',
+      shownBy: inFile(
+        'experiments.e2e',
+        'an experiment outlasts kills of its program, its site and its coordinator',
+      ),
+    },
+    second: { says: 'Commands use the running agent. Only that runs programs.', shownBy: changes },
+    health: {
+      says: 'Shows files that cannot be used, a coordinator that is away, and experiments that wait for approval.',
+      shownBy: inFile(
+        'approvals',
+        'a stored program that was changed does not run, and the health says so',
+      ),
+    },
+    backup: { says: 'Saves the terms and the programs, but not their output.', shownBy: restored },
+    restore: { says: 'Keeps the terms. Each program needs a new approval.', shownBy: restored },
+    members: { says: 'A site can join further coordinators.', shownBy: ends },
+    removal: {
+      says: 'Ends the experiment of a removed coordinator, and takes no more from it.',
+      shownBy: inFile(
+        'experiments.e2e',
+        'a site stops an experiment that is abandoned, withdrawn, or of a removed peer',
+      ),
+    },
+    end: { says: 'Deletes the site and its programs. The privacy account stays.', shownBy: ends },
+  },
+}
+
 export const uses: readonly Use[] = [
+  siteUse,
   {
     title: 'Trainings',
     feature: 'training',

@@ -6,6 +6,11 @@ import { trainByGossip } from '@myelin/learning'
 
 export const transfers: Transfers = [
   {
+    feature: 'sites',
+    doesNotApply:
+      'It carries only a program of up to 128 KiB, in one request without a fixed time limit.',
+  },
+  {
     name: 'training',
     feature: 'training',
     // Each member fetches the weights of the other.

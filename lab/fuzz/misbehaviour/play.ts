@@ -23,6 +23,7 @@ import { openJobs } from './subjects/jobs.ts'
 import { openNetworks } from './subjects/networks.ts'
 import { openScores } from './subjects/scores.ts'
 import { openShares } from './subjects/shares.ts'
+import { openSites } from './subjects/sites.ts'
 import { openStages, stageType } from './subjects/stages.ts'
 import { openThreshold } from './subjects/threshold.ts'
 import { openTopics } from './subjects/topics.ts'
@@ -42,6 +43,7 @@ export interface PlayParts extends SceneParts {
 
 const openers: readonly OpenSubject[] = [
   openScores,
+  openSites,
   ...[openFabric, openNetworks, openCluster, openVaults, openGroups, openThreshold],
   openInference,
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],

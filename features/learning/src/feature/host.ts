@@ -67,6 +67,8 @@ export interface TrainingAgent extends Agent {
   invite(options: {
     readonly roles: readonly string[]
     readonly isSwarm?: boolean
+    readonly addresses?: readonly string[]
+    readonly lifetimeMs?: number
   }): Promise<string>
   join(
     token: string,

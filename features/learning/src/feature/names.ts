@@ -10,6 +10,9 @@ export const workersFolder = 'own-workers'
 /** What the dashboard shows of a worker, or of a coordinator that has no `training.json`. */
 export const progressFile = 'myelin-training.json'
 
+/** The program and the standing sites of a training. */
+export const experimentFile = 'myelin-experiment.json'
+
 export const trainingFiles = [
   'training.json',
   'swarm.checkpoint',
@@ -18,4 +21,5 @@ export const trainingFiles = [
   'network.safetensors',
   'table.checkpoint',
   'report.json',
+  experimentFile,
 ] as const

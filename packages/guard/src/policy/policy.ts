@@ -64,6 +64,7 @@ export const defaultPolicy: Policy = {
       'pong',
       'mesh-*',
       'myelin-job-work',
+      'myelin-site',
     ],
     receives: [
       'coordination',
@@ -100,6 +101,7 @@ export const defaultPolicy: Policy = {
       'pong',
       'mesh-*',
       'myelin-job-work',
+      'myelin-site',
     ],
   },
   /**

@@ -101,6 +101,12 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     withdrawJoinToken: (id: string) => joining.home.tokens.withdraw(id),
     issueJoinToken: (options: JoinTokenOptions) => issueJoinToken(joining, options),
     useJoinToken: (token: string, options: JoinOptions) => join(joining, token, options),
+    forgetJoined: async (peer: AgentId) => {
+      await trust.lapse(peer)
+      await access.postQuantum.pins.remove(peer)
+      await agent.fabric.disconnect(peer)
+      await state.memory.forget(peer)
+    },
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     previewPeer: (peer: AgentId) => {
       const judgement = access.judge.preview(peer)

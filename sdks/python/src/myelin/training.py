@@ -42,6 +42,7 @@ log = logging.getLogger("myelin")
 
 _MODEL = "model.safetensors"
 _FIRST = "first.safetensors"
+_USUAL_SITE_STATES = ("ready", "joining", "running", "finished")
 # The last line has the results of all rounds.
 _LINE_BYTES_MAX = 1 << 28
 _END_SECONDS = 10
@@ -283,6 +284,9 @@ class Training:
                     raise
         elif line.get("event") == "listening":
             self.__files.remove_earlier()
+        elif line.get("event") in ("site", "agent-away"):
+            is_usual = "detail" not in line and line.get("state") in _USUAL_SITE_STATES
+            log.log(logging.INFO if is_usual else logging.WARNING, "%s", printable(line["text"]))
         elif line.get("event") == "token":
             self.tokens.append(line["token"])
         elif event.get("kind") == "model-measured":

@@ -6,6 +6,7 @@ import { fileStore, systemRandom } from '@myelin/base/system'
 import { CliError, usageError } from '@myelin/command'
 import { type AgentId, parseAgentId, publicKeyOf } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
+import type { StatementSigner } from '../../statement-signer.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { deltaOf } from '../learn/model-options.ts'
 import { orProgramGone } from '../swarm/parent.ts'
@@ -26,13 +27,15 @@ export interface GuardOptions
   readonly 'whole-plan': boolean
 }
 
-export async function serveGuard(options: GuardOptions, host: TrainingHost, stop: AbortSignal) {
+export async function serveGuard(options: GuardOptions, host: GuardHost, stop: AbortSignal) {
   using program = orProgramGone(stop)
   const { signal } = program
   await serveGuardOn({ input: pipedInput(signal), output: process.stdout, signal }, options, host)
 }
 
 export interface GuardHost extends Pick<TrainingHost, 'stderrLogger'> {
+  /** Without it, the guard signs as an agent of its own. */
+  openSigner?(): Promise<StatementSigner & AsyncDisposable>
   createAgent(
     ...options: Parameters<TrainingHost['createAgent']>
   ): Promise<Pick<TrainingAgent, 'id' | 'security'> & AsyncDisposable>
@@ -44,10 +47,7 @@ export async function serveGuardOn(link: GuardLink, options: GuardOptions, host:
     const fellows = options.fellow.length === 0 ? undefined : options.fellow.map(fellowOf)
     const epsilon = positiveNumber('epsilon', options.epsilon)
     resources.use(lockTraining(home))
-    const logger = sharingHome(await host.stderrLogger())
-    const agent = resources.use(
-      await host.createAgent({ name: 'guard', logger, ...(home && { home }) }),
-    )
+    const signer = resources.use(await (host.openSigner?.() ?? openOwnSigner(host, home)))
     return {
       fellows,
       epsilon,
@@ -58,12 +58,25 @@ export async function serveGuardOn(link: GuardLink, options: GuardOptions, host:
       random: systemRandom,
       // The program reads each answer to its end before it calls again.
       reusesMemory: true,
-      signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
+      signer,
       store: home === undefined ? undefined : fileStore(home),
       home: record === undefined ? undefined : fileStore(record),
       lock: accountLock(home ?? record),
     }
   })
+}
+
+async function openOwnSigner(
+  host: GuardHost,
+  home: string | undefined,
+): Promise<StatementSigner & AsyncDisposable> {
+  const logger = sharingHome(await host.stderrLogger())
+  const agent = await host.createAgent({ name: 'guard', logger, ...(home && { home }) })
+  return {
+    publicKey: publicKeyOf(agent.id),
+    sign: agent.security.sign,
+    [Symbol.asyncDispose]: () => agent[Symbol.asyncDispose](),
+  }
 }
 
 function accountLock(folder: string | undefined): (() => Disposable) | undefined {

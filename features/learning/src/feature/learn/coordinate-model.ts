@@ -9,7 +9,7 @@ import { modelWeightsMax } from '../../limits.ts'
 import type { CheckpointStore } from '../../own-model/model-checkpoint.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
 import type { OnTurn } from '../../rounds/events.ts'
-import type { TrainingHost } from '../host.ts'
+import type { TrainingAgent, TrainingHost } from '../host.ts'
 import {
   type CoordinatorOptions,
   openCoordinator,
@@ -30,6 +30,8 @@ export interface ModelTrainingOptions extends CoordinatorOptions {
   /** The values of `--frozen`. */
   readonly frozen: readonly string[] | undefined
   readonly steered: Steered
+  /** The training begins when this has resolved, which may take days. */
+  readonly gather?: (agent: TrainingAgent) => Promise<void>
 }
 
 interface ModelTrainingParts {
@@ -58,6 +60,7 @@ export async function coordinateModel(
   await using agent = await openCoordinator(options, { host, members: plan.workers, say })
   if (first.unstored !== undefined) await writeFileAtomic(join(home, firstName), first.unstored)
   first.unstored = undefined
+  await options.gather?.(agent)
   // The file would otherwise stay in memory beside the model for a round or more.
   garbageCollector()?.()
   using _room = await host.keepHeapRoomy(process.memoryUsage.rss() + spareBytes)

@@ -8,12 +8,16 @@ import { liveBlock, type Output, printable, usageError } from '@myelin/command'
 import type { TableReport } from '../../tables/table-report.ts'
 import type { TrainingHost } from '../host.ts'
 import { workersFolder } from '../names.ts'
+import type { ExperimentPlan } from '../sites/experiment-plan.ts'
+import { siteReturnMs } from '../sites/limits.ts'
+import { SiteExperiment } from '../sites/site-experiment.ts'
+import { listenBeside } from '../sites/training-addresses.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
 import type { TrainingLine } from '../swarm/events.ts'
 import type { TableTrainingParts } from '../tables/coordinate-tables.ts'
 import { isOnTables, readingWords, tablePlanOf } from '../tables/table-plan.ts'
-import { coordinateModel } from './coordinate-model.ts'
+import { coordinateModel, type ModelTrainingOptions } from './coordinate-model.ts'
 import { isOwnModel, type LearnOptionValues, modelPlanOf, trainingValues } from './learn-options.ts'
 import { withModelPrivacy } from './model-privacy.ts'
 import { Recorder } from './recorder.ts'
@@ -42,6 +46,8 @@ export interface LastingTrainingOptions {
   readonly sitesMin?: number | undefined
   /** Only for your own model. */
   readonly steering: Steering | undefined
+  /** Only with standing sites. */
+  readonly experiment?: ExperimentPlan | undefined
   readonly program: ProgramLink
   readonly listen: readonly string[]
   readonly output: Output
@@ -76,7 +82,8 @@ export class LastingTraining {
       await (await import('../tables/site-table.ts')).openSiteTable(given.data, given)
     const record: TrainingRecord = {
       ...newRecord({ options: given, rounds: plan.rounds, wanted: plan.workers }, before),
-      listen: options.listen.length > 0 ? options.listen : (before?.listen ?? []),
+      listen:
+        options.listen.length > 0 ? options.listen : (before?.listen ?? defaultListen(options)),
       ...(options.steering && { steering: options.steering }),
       ...(digits && { plan: digits.plan }),
     }
@@ -84,7 +91,8 @@ export class LastingTraining {
     const here = options.here ?? (hasModel || (tables && given.data === undefined) ? 0 : 1)
     if (hasModel && here > 0)
       throw usageError('only your own programs can train your model; leave out --here')
-    const others = before === undefined ? Math.max(0, plan.workers - here) : 0
+    const others =
+      before === undefined && !options.experiment ? Math.max(0, plan.workers - here) : 0
     return new LastingTraining({ ...options, home }, record, here, options.tokens ?? others)
   }
 
@@ -115,21 +123,12 @@ export class LastingTraining {
     let report: TableReport | undefined
     try {
       if (given.target !== undefined) report = await this.#runTables(parts)
-      else if (isOwnModel(given.model)) {
-        const plan = await withModelPrivacy(modelPlanOf(given), given)
-        const note = (text: string) => this.#note(text)
-        const { steering, program, output } = this.#options
-        using steered = await steer(plan, steering, {
-          ...program,
-          aggregates: given.aggregate === true,
-          home,
-          output,
-        })
-        await coordinateModel(
-          { ...coordinator, ...noMesh, model: given.model, frozen: given.frozen, steered },
-          { ...parts, note },
+      else if (isOwnModel(given.model))
+        await this.#runModel(
+          { ...coordinator, ...noMesh, model: given.model, frozen: given.frozen },
+          parts,
         )
-      } else {
+      else {
         const training = trainingValues(given, join(home, networkName))
         await coordinateTraining({ ...training, ...coordinator, ...noMesh, ...alone }, parts)
       }
@@ -153,6 +152,45 @@ export class LastingTraining {
           `take the result with: myelin learn export FILE${home === trainingHome ? '' : ` --home ${shellWord(home)}`}`,
         ].join('\n'),
     )
+  }
+
+  async #runModel(
+    options: Omit<ModelTrainingOptions, 'steered'>,
+    shared: Omit<Parameters<typeof coordinateModel>[1], 'note'>,
+  ): Promise<void> {
+    const { given, home, host, steering, program, output, experiment } = this.#options
+    const parts = { ...shared, note: (text: string) => this.#note(text) }
+    const plan = await withModelPrivacy(modelPlanOf(given), given)
+    const aggregates = given.aggregate === true
+    using steered = await steer(plan, steering, { ...program, aggregates, home, output })
+    if (experiment === undefined) return await coordinateModel({ ...options, steered }, parts)
+    const sitesMin = steering?.quorum ?? plan.workers
+    const show = (line: object, text: string) =>
+      output.isJson ? output.record({ ...line, text }, () => '') : this.#note(text)
+    const sites = new SiteExperiment(experiment, {
+      host,
+      home,
+      sitesMin,
+      signal: parts.signal,
+      show,
+    })
+    const needsAll = sitesMin === plan.workers
+    const whole = { ...steered.plan, needsAll }
+    const hooks = { ...steered.hooks, ...(needsAll && { gatherMs: siteReturnMs }) }
+    try {
+      await coordinateModel(
+        {
+          ...options,
+          steered: { ...steered, plan: whole, hooks },
+          gather: (agent) => sites.gather(agent),
+        },
+        { ...parts, signal: sites.signal },
+      )
+    } catch (error) {
+      throw sites.explain(error)
+    } finally {
+      await sites.close()
+    }
   }
 
   async #runTables(parts: Omit<TableTrainingParts, 'note'>): Promise<TableReport> {
@@ -259,4 +297,13 @@ export class LastingTraining {
     if (this.#seenTokens < this.#tokens) return
     this.#block?.draw(trainingLines(this.#record, this.#options.home, process.stderr.columns))
   }
+}
+
+function defaultListen({ experiment }: LastingTrainingOptions): readonly string[] {
+  if (experiment === undefined) return []
+  const listen = listenBeside(experiment.listen)
+  if (listen.length > 0) return listen
+  throw usageError(
+    'your agent listens on no IP address; give one that the sites reach with --listen',
+  )
 }

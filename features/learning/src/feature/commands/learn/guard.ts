@@ -32,11 +32,15 @@ export const learnGuard = define({
       value: 'DIR',
       describes: 'Without --home, record in this folder what is spent, and warn with the total.',
     },
+    site: { kind: 'flag', describes: 'Sign through the running agent of --home, a standing site.' },
     fellow,
   },
   examples: ['myelin learn guard --private'],
   run: async ({ host, options, signal }) => {
-    await (await import('../../guard/guard-process.ts')).serveGuard(options, host, signal)
+    const openSigner = async () =>
+      (await import('../../sites/site-signer.ts')).openSiteSigner(host, options.home)
+    const parts = { ...host, ...(options.site && { openSigner }) }
+    await (await import('../../guard/guard-process.ts')).serveGuard(options, parts, signal)
     return 0
   },
 })

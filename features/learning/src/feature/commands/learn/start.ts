@@ -18,6 +18,7 @@ import {
   trainingHome,
   trainingHomeOption,
 } from '../../learn/training-record.ts'
+import { planExperiment } from '../../sites/experiment-plan.ts'
 import { orProgramGone } from '../../swarm/parent.ts'
 import { wholeNumber } from '../../swarm/training-options.ts'
 
@@ -58,6 +59,24 @@ export const learnStart = define({
         'Let a training on tables go on with N sites if the others are lost (default: all, or two thirds with --average). For your own model, the fewest updates of a round (default 1).',
     },
     ...steeringOptions,
+    program: {
+      kind: 'text',
+      value: 'PATH',
+      describes:
+        'For --sites: the Python file that defines train(task), or a folder with such a train.py. Each site runs it once its owner has approved it.',
+    },
+    sites: {
+      kind: 'text',
+      value: 'NAMES',
+      describes:
+        'Train your own model at these standing sites, with commas between them. All are needed, unless you give --min-agents.',
+    },
+    'agent-home': {
+      kind: 'text',
+      value: 'DIR',
+      describes:
+        'For --sites: the folder of the running agent that they have joined (default: the agent that other commands use).',
+    },
     attached: {
       kind: 'flag',
       describes:
@@ -75,6 +94,7 @@ export const learnStart = define({
     'myelin learn start --target diagnosis --data patients.csv --private',
     'myelin learn start --agents 5 --private --listen /ip4/0.0.0.0/tcp/4001',
     'myelin learn start --model first.safetensors --rounds 5',
+    'myelin learn start --model first.safetensors --program train.py --sites north,south,island',
   ],
   run: async ({ host, options, output, signal: stop }) => {
     using program = options.attached ? orProgramGone(stop) : undefined
@@ -82,12 +102,19 @@ export const learnStart = define({
     const signal = program?.signal ?? stop
     const home = options.home ?? trainingHome
     const stored = await readRecordIfAny(home)
-    const given = givenOptions({
+    const named = givenOptions({
       ...options,
       ...(options.data !== undefined && { data: resolve(options.data) }),
       ...(isOwnModel(options.model) && { model: resolve(options.model) }),
     })
-    const before = stored && isToReplace(stored, given, home) ? undefined : stored
+    const before = stored && isToReplace(stored, named, home) ? undefined : stored
+    const { program: path, sites, 'agent-home': agentHome } = options
+    const experiment = await planExperiment(
+      { program: path, sites, 'agent-home': agentHome },
+      { host, home, resumes: before !== undefined },
+    )
+    const isBare = before !== undefined && Object.keys(named).every((name) => name === 'rounds')
+    const given = experiment && !isBare ? withSites(named, options, experiment.sites.length) : named
     const wait = wholeNumber('wait', options.wait, 1, 604_800)
     const { target, model, private: isPrivate } = before?.options ?? given
     const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
@@ -95,9 +122,11 @@ export const learnStart = define({
       throw usageError('--wait and --min-agents need --target, or --model with a .safetensors file')
     const steering = steeringOf(
       { ...options, model },
-      { wait, quorum: sitesMin },
-      Object.keys(given).every((name) => name === 'rounds') ? before?.steering : undefined,
+      { wait, quorum: sitesMin ?? (isBare ? undefined : experiment?.sites.length) },
+      isBare ? before.steering : undefined,
     )
+    if (experiment !== undefined && (sitesMin ?? 0) > experiment.sites.length)
+      throw usageError(`--min-agents is above the ${experiment.sites.length} sites that you name`)
     const training = await LastingTraining.open({
       host,
       home,
@@ -106,6 +135,7 @@ export const learnStart = define({
       signal,
       given: before === undefined ? given : continued(before, given, home),
       steering,
+      experiment,
       program: {
         isAttached: options.attached,
         asksValues: options['ask-values'],
@@ -123,6 +153,20 @@ export const learnStart = define({
     return 0
   },
 })
+
+/** The sites are the workers. Their budgets last, so a plan must not spend them on weights that are mostly noise. */
+function withSites(
+  given: TrainingRecord['options'],
+  { here, tokens }: { readonly here: string | undefined; readonly tokens: string | undefined },
+  sites: number,
+): TrainingRecord['options'] {
+  if (!isOwnModel(given.model) || given.target !== undefined)
+    throw usageError('--sites needs --model with a .safetensors file')
+  if ((given.agents ?? here ?? tokens) !== undefined)
+    throw usageError('--sites names the workers; leave out --agents, --here and --tokens')
+  const noise = given.epsilon !== undefined && { 'max-noise': given['max-noise'] ?? '1' }
+  return { ...given, ...noise, agents: `${sites}` }
+}
 
 /** A training on tables that has stopped in its survey has nothing to go on with, so other options may mend it. */
 function isToReplace(

@@ -1,0 +1,165 @@
+"""Runs an approved training program at a standing site, whose agent starts this
+(docs/reference/standing-sites.md#programs).
+
+The first line of its input has the terms as JSON, and it ends when that input does. It reports with one
+line of JSON on its output. That reaches the coordinator, so it never quotes an exception of the program."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import importlib.util
+import inspect
+import json
+import logging
+import os
+import sys
+import threading
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+from types import ModuleType
+from typing import Any, NoReturn, TextIO
+
+from ._guard import Guard
+from ._guard_process import GuardError, GuardProcess
+from ._swarm_loop import serve
+from ._swarm_tasks import Task
+from ._swarm_worker import Worker
+from .agent import Agent
+from .errors import AgentGone, MyelinError
+
+log = logging.getLogger("myelin")
+
+_DOOR_SECONDS = 60
+_PATIENCE_SECONDS = 3600
+
+
+class _Reporter:
+    def __init__(self) -> None:
+        self._file: TextIO = os.fdopen(os.dup(1), "w", encoding="utf-8")
+        self._once = threading.Lock()
+        # What the program prints must not pass for a report.
+        os.dup2(2, 1)
+
+    def end(self, outcome: str, detail: str | None = None) -> NoReturn:
+        self._once.acquire()
+        sys.stdout.flush()
+        print(f"myelin: {outcome}{f': {detail}' if detail else ''}", file=sys.stderr, flush=True)
+        report = {"outcome": outcome, **({"detail": detail[:1000]} if detail else {})}
+        print(json.dumps(report), file=self._file, flush=True)
+        os._exit(0 if outcome == "finished" else 1)
+
+    def crash(self, error: BaseException, source: str = "the program") -> NoReturn:
+        traceback.print_exception(error)
+        self.end("crashed", f"{source} has raised {type(error).__name__}")
+
+
+def main() -> NoReturn:
+    reporter = _Reporter()
+    terms = _read_terms()
+    threading.Thread(target=_end_with_input, args=[os.dup(0)], daemon=True).start()
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
+    asyncio.run(_run(terms, reporter))
+
+
+def _read_terms() -> dict[str, Any]:
+    line = b""
+    while not line.endswith(b"\n"):
+        line += os.read(0, 1 << 16) or os._exit(0)
+    terms: dict[str, Any] = json.loads(line)
+    return terms
+
+
+def _end_with_input(descriptor: int) -> None:
+    """The agent holds the other end, which the system closes even if the agent is killed."""
+    while os.read(descriptor, 1 << 16):
+        pass
+    os._exit(0)
+
+
+async def _run(terms: dict[str, Any], reporter: _Reporter) -> NoReturn:
+    try:
+        guard = await _start_guard(terms)
+        program = _load(terms, reporter)
+        train = _fatal(program.train, reporter)
+        evaluate = _fatal(program.evaluate, reporter) if hasattr(program, "evaluate") else None
+        coordinator = terms["coordinator"]
+        agent = await Agent(terms["home"], attach=True, wait=_DOOR_SECONDS, only_peers=[coordinator])
+        await serve(Worker(agent, coordinator, train, evaluate, False, guard), log.info, _PATIENCE_SECONDS)
+    except AgentGone:
+        reporter.end("crashed", "the program has lost its agent")
+    except MyelinError as error:
+        traceback.print_exception(error)
+        if error.code == "LEARNING_TASK_INVALID":
+            reporter.end("refused", error.message)
+        if error.code == "LEARNING_SWARM_FAILED":
+            reporter.end("stopped")
+        # Only the messages of the guard are known to have no values of the program.
+        is_safe = isinstance(error, GuardError)
+        reporter.end("failed", error.message if is_safe else f"{error.code}; see the output at the site")
+    except Exception as error:
+        reporter.crash(error, "the worker")
+    reporter.end("finished")
+
+
+async def _start_guard(terms: dict[str, Any]) -> Guard:
+    budget = terms.get("budget", {})
+    guard = Guard(
+        terms["isPrivate"],
+        budget.get("epsilon"),
+        terms["fellows"],
+        terms["home"],
+        per=budget.get("per", "site"),
+        delta=budget.get("delta"),
+        whole_plan=True,
+        connect=lambda words: GuardProcess([*words, "--site"]),
+    )
+    await guard.prepare()
+    return guard
+
+
+def _load(terms: dict[str, Any], reporter: _Reporter) -> ModuleType:
+    path = Path(terms["folder"], terms["entry"])
+    # Modules come from the approved folder, and never from that of the data.
+    sys.path[:] = [terms["folder"], *(one for one in sys.path if one not in ("", os.getcwd()))]
+    try:
+        os.chdir(terms["data"])
+    except OSError:
+        reporter.end("crashed", "the site cannot open its data folder")
+    name = "_site_program" if path.stem in sys.modules else path.stem
+    spec = importlib.util.spec_from_file_location(name, path)
+    assert spec is not None and spec.loader is not None
+    program = sys.modules[name] = importlib.util.module_from_spec(spec)
+    try:
+        spec.loader.exec_module(program)
+    except BaseException as error:
+        reporter.crash(error)
+    if not callable(getattr(program, "train", None)):
+        reporter.end("failed", f"{terms['entry']} defines no function train(task)")
+    return program
+
+
+def _fatal(function: Callable[[Task], Any], reporter: _Reporter) -> Callable[[Task], Any]:
+    """An exception ends the process at once. The worker would report it, and the round would not wait for
+    the next start."""
+
+    @functools.wraps(function)
+    def call(task: Task) -> Any:
+        try:
+            return function(task)
+        except BaseException as error:
+            reporter.crash(error)
+
+    async def call_async(task: Task) -> Any:
+        try:
+            return await function(task)
+        except (Exception, SystemExit) as error:
+            reporter.crash(error)
+
+    return call_async if inspect.iscoroutinefunction(function) else call
+
+
+if __name__ == "__main__":
+    main()
