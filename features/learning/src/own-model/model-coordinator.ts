@@ -22,7 +22,7 @@ import type {
   ModelRound,
 } from './model-events.ts'
 import { checkPlan, coordinatorRules } from './model-plan.ts'
-import { isBroken, type ModelStep } from './model-step.ts'
+import type { ModelStep } from './model-step.ts'
 import { type Aggregate, type Measured, ModelSteps, type Trained } from './model-steps.ts'
 import { ModelWorkers, type RoundInput } from './model-workers.ts'
 import { checkNoise } from './noise-check.ts'
@@ -58,6 +58,8 @@ export interface TrainingOptions extends Omit<ModelCoordinatorOptions, 'model'> 
   readonly end?: AbortSignal
   readonly onTurn?: OnTurn
   readonly aggregate?: Aggregate
+  /** Whether a worker that fails is started again, and the caller ends the training if that does not help. */
+  readonly doWorkersRestart?: boolean
 }
 type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 
@@ -258,7 +260,8 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     const count = () => roster.present.length
     const isFinal = () =>
       absences().length > 0 && absences().every(({ kind }) => kind === 'stopped')
-    const isOver = (workers: number) => workers < least && (isFinal() || isBroken(roster, 'train'))
+    const isOver = (workers: number) =>
+      workers < least && (isFinal() || this.#workers.isBroken('train'))
     const usualMs = returnMs('needed', workMs, patience * this.#gatherMs)
     const waitMs = wanted === undefined ? (deadlineMs ?? usualMs) : usualMs
     // After a restart, a worker that is not back yet may have hours of work.

@@ -34,6 +34,8 @@ export interface ModelStepParts {
   readonly deadlineMs: number | undefined
   /** How long to wait at least for a lost worker that the quorum needs. */
   readonly gatherMs: number
+  /** Whether no absent worker is worth waiting for. */
+  readonly isBroken: () => boolean
   readonly onSilence: (worker: AgentId, seconds: number) => void
   readonly onTurn?: OnTurn
 }
@@ -48,13 +50,6 @@ interface Turn {
   /** After how long its silence is told next. */
   silentMs: number
   isOver: boolean
-}
-
-/** If all workers have failed at their first task of a kind, the fault is in their program, and no wait helps. */
-export function isBroken({ members }: Roster, kind: StepKind): boolean {
-  const hasNeverWorked = ({ absence, tookMs }: Member) =>
-    absence?.kind === 'stopped' || (absence?.kind === 'failed' && tookMs?.[kind] === undefined)
-  return members.length > 0 && members.every(hasNeverWorked)
 }
 
 export class ModelStep {
@@ -178,7 +173,7 @@ export class ModelStep {
     const nowMs = clock.monotonicMs()
     const isOverdue = givenMs !== undefined && nowMs - this.#startedMs >= givenMs
     if (member.absence !== undefined) {
-      const isOver = isOverdue || isBroken(this.#parts.roster, this.#parts.task.kind)
+      const isOver = isOverdue || this.#parts.isBroken()
       if (isOver || this.#isGone(turn, nowMs)) this.end(member.agent, member.absence.reason)
       return
     }

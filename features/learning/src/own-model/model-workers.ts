@@ -27,6 +27,7 @@ type WorkersOptions = Omit<ModelCoordinatorOptions, 'model'> & {
   readonly gatherMs: number
   readonly onEvent: (event: ModelEvent) => void
   readonly onTurn?: OnTurn
+  readonly doWorkersRestart?: boolean
 }
 
 /** What the tasks of both steps of a round have. */
@@ -97,6 +98,14 @@ export class ModelWorkers implements AsyncDisposable {
     return this.#run(input, results, only)
   }
 
+  /** If all workers have failed at their first task of a kind, the fault is in their program, and no wait helps. */
+  isBroken(kind: StepKind): boolean {
+    const { members } = this.roster
+    const hasNeverWorked = ({ absence, tookMs }: Member) =>
+      absence?.kind === 'stopped' || (absence?.kind === 'failed' && tookMs?.[kind] === undefined)
+    return !this.#options.doWorkersRestart && members.length > 0 && members.every(hasNeverWorked)
+  }
+
   /** Sends the terms of the plan, without weights, to those of these workers that know such a task. */
   ask(
     members: readonly Member[],
@@ -132,6 +141,7 @@ export class ModelWorkers implements AsyncDisposable {
         kind === 'plan'
           ? { body: emptyBytes, parameters: {} }
           : weightsFor(this.#metadataOf(worker), model),
+      isBroken: () => this.isBroken(kind),
       onTurn,
       onSilence: (worker, seconds) => onEvent({ kind: 'worker-silent', worker, seconds }),
     })

@@ -251,3 +251,15 @@ test('a masked round with a budget goes on after a reboot of a site', slow, asyn
   await command.line(/^round 3 of 3, from 3 updates/)
   assert.ok(Math.abs((await all.weightOf('one')) - expectedWeight(4, 0.5, 3)) < 10)
 })
+
+test('a sample of the sites trains in each round, once all are ready', slow, async () => {
+  await using all = await federation({ north: 2, south: 2 })
+  const [north, south] = all.sites
+  await north.ok('site', 'allow', 'train.py')
+  const run = all.lab.start(...all.words('one', '--per-round', '1'))
+  await run.line(/south waits for its owner to approve/)
+  await south.ok('site', 'approve', 'train.py', digestOf(0.5))
+  assert.equal(await run.exit, 0, run.lines.join('\n'))
+  assert.match(run.lines.join('\n'), /round 3 of 3.*from 1 update/)
+  assert.equal(await all.weightOf('one'), expectedWeight(2, 0.5, 3))
+})

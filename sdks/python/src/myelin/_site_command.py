@@ -7,16 +7,13 @@ line of JSON on its output. That reaches the coordinator, so it never quotes an 
 from __future__ import annotations
 
 import asyncio
-import functools
 import importlib.util
-import inspect
 import json
 import logging
 import os
 import sys
 import threading
 import traceback
-from collections.abc import Callable
 from pathlib import Path
 from types import ModuleType
 from typing import Any, NoReturn, TextIO
@@ -24,7 +21,6 @@ from typing import Any, NoReturn, TextIO
 from ._guard import Guard
 from ._guard_process import GuardError, GuardProcess
 from ._swarm_loop import serve
-from ._swarm_tasks import Task
 from ._swarm_worker import Worker
 from .agent import Agent
 from .errors import AgentGone, MyelinError
@@ -50,9 +46,9 @@ class _Reporter:
         print(json.dumps(report), file=self._file, flush=True)
         os._exit(0 if outcome == "finished" else 1)
 
-    def crash(self, error: BaseException, source: str = "the program") -> NoReturn:
+    def crash(self, error: BaseException) -> NoReturn:
         traceback.print_exception(error)
-        self.end("crashed", f"{source} has raised {type(error).__name__}")
+        self.end("crashed", f"the program has raised {type(error).__name__}")
 
 
 def main() -> NoReturn:
@@ -83,8 +79,7 @@ async def _run(terms: dict[str, Any], reporter: _Reporter) -> NoReturn:
     try:
         guard = await _start_guard(terms)
         program = _load(terms, reporter)
-        train = _fatal(program.train, reporter)
-        evaluate = _fatal(program.evaluate, reporter) if hasattr(program, "evaluate") else None
+        train, evaluate = program.train, getattr(program, "evaluate", None)
         coordinator = terms["coordinator"]
         agent = await Agent(terms["home"], attach=True, wait=_DOOR_SECONDS, only_peers=[coordinator])
         await serve(Worker(agent, coordinator, train, evaluate, False, guard), log.info, _PATIENCE_SECONDS)
@@ -93,14 +88,14 @@ async def _run(terms: dict[str, Any], reporter: _Reporter) -> NoReturn:
     except MyelinError as error:
         traceback.print_exception(error)
         if error.code == "LEARNING_TASK_INVALID":
-            reporter.end("refused", error.message)
+            reporter.end("refused", error.message if isinstance(error, GuardError) else error.code)
         if error.code == "LEARNING_SWARM_FAILED":
             reporter.end("stopped")
         # Only the messages of the guard are known to have no values of the program.
         is_safe = isinstance(error, GuardError)
         reporter.end("failed", error.message if is_safe else f"{error.code}; see the output at the site")
-    except Exception as error:
-        reporter.crash(error, "the worker")
+    except (Exception, SystemExit) as error:
+        reporter.crash(error)
     reporter.end("finished")
 
 
@@ -139,26 +134,6 @@ def _load(terms: dict[str, Any], reporter: _Reporter) -> ModuleType:
     if not callable(getattr(program, "train", None)):
         reporter.end("failed", f"{terms['entry']} defines no function train(task)")
     return program
-
-
-def _fatal(function: Callable[[Task], Any], reporter: _Reporter) -> Callable[[Task], Any]:
-    """An exception ends the process at once. The worker would report it, and the round would not wait for
-    the next start."""
-
-    @functools.wraps(function)
-    def call(task: Task) -> Any:
-        try:
-            return function(task)
-        except BaseException as error:
-            reporter.crash(error)
-
-    async def call_async(task: Task) -> Any:
-        try:
-            return await function(task)
-        except (Exception, SystemExit) as error:
-            reporter.crash(error)
-
-    return call_async if inspect.iscoroutinefunction(function) else call
 
 
 if __name__ == "__main__":

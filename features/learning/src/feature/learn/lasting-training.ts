@@ -164,7 +164,9 @@ export class LastingTraining {
     const aggregates = given.aggregate === true
     using steered = await steer(plan, steering, { ...program, aggregates, home, output })
     if (experiment === undefined) return await coordinateModel({ ...options, steered }, parts)
-    const sitesMin = steering?.quorum ?? plan.workers
+    // A sample is drawn from all sites.
+    const { quorum } = steering ?? {}
+    const sitesMin = quorum === undefined || quorum === plan.sample ? plan.workers : quorum
     const show = (line: object, text: string) =>
       output.isJson ? output.record({ ...line, text }, () => '') : this.#note(text)
     const sites = new SiteExperiment(experiment, {
@@ -176,7 +178,11 @@ export class LastingTraining {
     })
     const needsAll = sitesMin === plan.workers
     const whole = { ...steered.plan, needsAll }
-    const hooks = { ...steered.hooks, ...(needsAll && { gatherMs: siteReturnMs }) }
+    const hooks = {
+      ...steered.hooks,
+      doWorkersRestart: true,
+      ...(needsAll && { gatherMs: siteReturnMs }),
+    }
     try {
       await coordinateModel(
         {

@@ -46,7 +46,10 @@ export interface ProgramLink {
 
 export interface Steered extends Disposable {
   readonly plan: ModelPlan
-  readonly hooks: Pick<TrainingOptions, 'valuesFor' | 'onRound' | 'end' | 'aggregate'>
+  readonly hooks: Pick<
+    TrainingOptions,
+    'valuesFor' | 'onRound' | 'end' | 'aggregate' | 'doWorkersRestart'
+  >
 }
 
 interface SteeringValues {

@@ -120,9 +120,10 @@ export const learnStart = define({
     const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
     if ((wait ?? sitesMin) !== undefined && target === undefined && !isOwnModel(model))
       throw usageError('--wait and --min-agents need --target, or --model with a .safetensors file')
+    const wanted = experiment && (Number(given['per-round']) || experiment.sites.length)
     const steering = steeringOf(
       { ...options, model },
-      { wait, quorum: sitesMin ?? (isBare ? undefined : experiment?.sites.length) },
+      { wait, quorum: sitesMin ?? (isBare ? undefined : wanted) },
       isBare ? before.steering : undefined,
     )
     if (experiment !== undefined && (sitesMin ?? 0) > experiment.sites.length)
@@ -164,7 +165,8 @@ function withSites(
     throw usageError('--sites needs --model with a .safetensors file')
   if ((given.agents ?? here ?? tokens) !== undefined)
     throw usageError('--sites names the workers; leave out --agents, --here and --tokens')
-  const noise = given.epsilon !== undefined && { 'max-noise': given['max-noise'] ?? '1' }
+  const noise = given.epsilon !== undefined &&
+    given.per !== 'example' && { 'max-noise': given['max-noise'] ?? '1' }
   return { ...given, ...noise, agents: `${sites}` }
 }
 
