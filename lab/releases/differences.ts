@@ -304,6 +304,14 @@ const ofBothBuilds: readonly Difference[] = [
     now: 'The [workflow runs](workflows.md#attached-workers), and its job is not dead.',
     remedy: 'Upgrade the agent before its attached workers, which refuse an earlier one.',
   },
+  {
+    from: releases,
+    programs: ['worker-budget.mjs'],
+    program: 'trains its own model with workers whose budgets cannot last for all rounds',
+    now: 'The training fails [before round 1](../guides/own-models.md#the-account-of-a-worker), and not when those budgets are spent.',
+    error: /refused before round 1/,
+    remedy: 'Lower `rounds` or `epsilon` of the training.',
+  },
 ]
 
 export const differences: readonly Difference[] = [
