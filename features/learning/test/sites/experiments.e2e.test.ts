@@ -258,6 +258,8 @@ test('a sample of the sites trains in each round, once all are ready', slow, asy
   await north.ok('site', 'allow', 'train.py')
   const run = all.lab.start(...all.words('one', '--per-round', '1'))
   await run.line(/south waits for its owner to approve/)
+  const status = () => all.lab.ok('learn', 'status', '--home', 'one')
+  await eventually(async () => /south waits for its owner/.test(await status()))
   await south.ok('site', 'approve', 'train.py', digestOf(0.5))
   assert.equal(await run.exit, 0, run.lines.join('\n'))
   assert.match(run.lines.join('\n'), /round 3 of 3.*from 1 update/)

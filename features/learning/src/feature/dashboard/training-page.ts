@@ -11,7 +11,7 @@ import {
   type TrainingRecord,
   type TrainingState,
 } from '../learn/training-record.ts'
-import { mainMetric, shownMetric, siteMetric } from '../learn/training-view.ts'
+import { awaitedSites, mainMetric, shownMetric, siteMetric } from '../learn/training-view.ts'
 import { chartsOf } from './charts.ts'
 import { median, type Site, sitesOf } from './site-pace.ts'
 import { siteTable } from './site-table.ts'
@@ -127,6 +127,7 @@ function resultFacts(record: TrainingRecord): ViewFact[] {
     ['Last result', lastResult(record)],
     ['Privacy spent', privacyOf(epsilon, options.epsilon)],
     ['Updates', options.private === true ? 'hidden by secure aggregation' : undefined],
+    ['Standing sites', awaitedSites(record).join('; ') || undefined],
     ['Warning', record.warnings?.join('; ')],
   ])
 }

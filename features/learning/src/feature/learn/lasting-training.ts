@@ -167,8 +167,14 @@ export class LastingTraining {
     // A sample is drawn from all sites.
     const { quorum } = steering ?? {}
     const sitesMin = quorum === undefined || quorum === plan.sample ? plan.workers : quorum
-    const show = (line: object, text: string) =>
-      output.isJson ? output.record({ ...line, text }, () => '') : this.#note(text)
+    const show = (line: object, text: string) => {
+      if ('agent' in line) {
+        this.#record.siteStates = { ...this.#record.siteStates, [String(line.agent)]: text }
+        this.#recorder.save()
+      }
+      if (output.isJson) output.record({ ...line, text }, () => '')
+      else this.#note(text)
+    }
     const sites = new SiteExperiment(experiment, {
       host,
       home,

@@ -100,6 +100,8 @@ export interface TrainingRecord {
   results: MeasuredRound[]
   /** How much may be known about one example so far. */
   epsilon?: number
+  /** What each standing site does, in words, by the id of its agent. */
+  siteStates?: Readonly<Record<string, string>>
   /** What was said about the plan before its first round. */
   warnings?: readonly string[]
   /** For the dashboard. Earlier versions wrote none. */

@@ -29,6 +29,11 @@ export function shownMetric(name: string, value: number): string {
   return `${printable(name, 40)} ${formatMetric(name, value)}`
 }
 
+/** What the standing sites do while the training waits for them. */
+export function awaitedSites(record: TrainingRecord): string[] {
+  return stateOf(record) === 'waiting' ? Object.values(record.siteStates ?? {}) : []
+}
+
 /** What one worker has measured in a round, or a dash. */
 export function siteMetric(result: MeasuredRound | undefined, agent: string, name: string): string {
   const measured = result?.sites?.find((site) => site.agent === agent)?.measured
@@ -65,6 +70,7 @@ export function trainingLines(
   return [
     headline(record, home),
     ...(record.warnings ?? []).map((text) => `warning: ${printable(text, warningLengthMax)}`),
+    ...awaitedSites(record).map((text) => printable(text, warningLengthMax)),
     ...gapSummary(record),
     ...(rows.length === 0 ? [] : ['', ...alignColumns([titles, ...rows])]),
     ...(values.length < 2 ? [] : ['', ...chartLines(values, { format, ends, columns })]),

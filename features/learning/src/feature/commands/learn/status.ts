@@ -34,7 +34,7 @@ export const learnStatus = defineCommand({
       }
       block?.end()
     }
-    const { results, rounds, workers, epsilon, warnings, startedMs, updatedMs } = record
+    const { results, rounds, workers, epsilon, warnings, siteStates, startedMs, updatedMs } = record
     const document = {
       state: stateOf(record),
       rounds,
@@ -42,6 +42,7 @@ export const learnStatus = defineCommand({
       workers,
       ...(epsilon !== undefined && { epsilon }),
       ...(warnings && { warnings }),
+      ...(siteStates && { siteStates }),
       startedMs,
       updatedMs,
     }
