@@ -2,6 +2,7 @@
 // in another way than the owner's command. Some of it is carried over, and the rest is compared.
 
 import { existsSync, readFileSync, readlinkSync, statSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { availableParallelism, getPriority } from 'node:os'
 import { dirname, join } from 'node:path'
 
@@ -28,6 +29,14 @@ export function ownUmask(): number | undefined {
   // `process.umask()` sets it twice, while other threads may create files.
   const written = /^Umask:\s*(\d+)/m.exec(read('/proc/self/status'))?.[1]
   return written === undefined ? process.umask() : Number.parseInt(written, 8)
+}
+
+/** A file that says what to run must be this user's alone. */
+export async function canOthersChange(path: string): Promise<boolean> {
+  const uid = process.geteuid?.()
+  if (uid === undefined) return false
+  const { uid: owner, mode } = await stat(path)
+  return owner !== uid || (mode & 0o022) !== 0
 }
 
 /** The words that start a command with this umask and priority, as far as this process can give them. */

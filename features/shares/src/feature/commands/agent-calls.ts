@@ -10,6 +10,7 @@ import {
   type CommandHost,
   type DefineCommand,
   defineCommand,
+  isTooOld,
   type MethodTypes,
   type ServiceHost,
   usageError,
@@ -105,11 +106,6 @@ export function watchForDaemon(path: string, found: () => void): Disposable {
 export function asCaller(options: object): AgentChoice {
   const { mesh, 'mesh-key': key } = Object(options)
   return { ...(options as AgentChoice), callsPeer: mesh !== true && key === undefined }
-}
-
-/** Whether the running agent is of a version that lacks a method or a parameter. */
-export function isTooOld(error: unknown): boolean {
-  return /has no parameter|method must be one of/.test(Object(error).message)
 }
 
 export async function orTooOld<Value>(answer: Promise<Value>): Promise<Value> {

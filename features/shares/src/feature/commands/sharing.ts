@@ -2,6 +2,7 @@
 
 import {
   type ItemOf,
+  isTooOld,
   numberOption,
   type OptionSpecs,
   type Output,
@@ -15,7 +16,6 @@ import type { OwnerEvent, ShareMethods, Stored } from '../methods.ts'
 import type { Offered, PlanTerms, Remote, SharePlan } from '../share-plans.ts'
 import {
   asCaller,
-  isTooOld,
   keepRunning,
   orTooOld,
   type ShareAgent,

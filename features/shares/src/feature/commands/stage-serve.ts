@@ -2,14 +2,21 @@
 
 import { basename } from 'node:path'
 import { readSize } from '@myelin/base'
-import { CliError, numberOption, ownProgram, printableReason, usageError } from '@myelin/command'
+import {
+  CliError,
+  isTooOld,
+  numberOption,
+  ownProgram,
+  printableReason,
+  usageError,
+} from '@myelin/command'
 import { findPython, pythonEnvironment } from '@myelin/command/python'
 import { listedMax } from '../../limits.ts'
 import { dtypes, everyRole } from '../../names.ts'
 import type { ServedLayers } from '../../stage/stage-process.ts'
 import type { StageTerms } from '../agent-stages.ts'
 import type { StageCallEvent, Stored } from '../methods.ts'
-import { define, isTooOld, keepRunning, type ShareAgent, type ShareContext } from './agent-calls.ts'
+import { define, keepRunning, type ShareAgent, type ShareContext } from './agent-calls.ts'
 import { lostToLaterAgent, surroundingsFor } from './command-surroundings.ts'
 import {
   audienceOf,

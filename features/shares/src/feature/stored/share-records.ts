@@ -1,9 +1,9 @@
 // Stored shares and forwards as files in the home, one for each (docs/reference/shares.md#stored-shares).
 // What may hold a secret is encrypted with the passphrase of the home, if it has one.
 
-import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, type Random, type Store, utf8Decode, utf8Encode } from '@myelin/base'
+import { canOthersChange } from '@myelin/command/surroundings'
 import { isSealedSecret, openSecret, parseAgentId, sealSecret } from '@myelin/identity'
 import type { Check } from '@myelin/wire'
 import { inputError } from '../../errors.ts'
@@ -100,10 +100,7 @@ function keyOf(title: string): string {
 
 /** A record names a command to run, so no other user may have written it. */
 async function requireOwn({ path }: Place, key: string): Promise<void> {
-  const uid = process.geteuid?.()
-  if (path === undefined || uid === undefined) return
-  const { uid: owner, mode } = await stat(join(path, key))
-  if (owner !== uid || (mode & 0o022) !== 0)
+  if (path !== undefined && (await canOthersChange(join(path, key))))
     throw inputError('another user owns it or can change it; store the share again')
 }
 
