@@ -177,6 +177,17 @@ test(
   },
 )
 
+test('a name that a worker has made up does not leave it in an error', slow, async (t) => {
+  const plan = { workers: 3, rounds: 1, isPrivate: true }
+  const { outcome, work } = await begin(t, plan)
+  const train = () => ({
+    model: modelWith({ w: ['F32', [0, 1]], patient: ['F32', [0]] }),
+    examples: 1,
+  })
+  await Promise.all([1, 2, 3].map(() => work({ train })))
+  await assert.rejects(outcome, /^(?!.*patient).*not those of the model/)
+})
+
 test('a large model is masked in pieces, within the stated error', slow, async (t) => {
   const large = modelWith({ w: ['F64', new Float32Array(2_100_000)], count: ['I64', [0]] })
   const { outcome, work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true }, large)

@@ -60,6 +60,8 @@ export interface TrainingOptions extends Omit<ModelCoordinatorOptions, 'model'> 
   readonly aggregate?: Aggregate
   /** Whether a worker that fails is started again, and the caller ends the training if that does not help. */
   readonly doWorkersRestart?: boolean
+  /** How many workers the first round waits for, if some are known to come later. */
+  readonly firstWorkers?: () => number
 }
 type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 
@@ -177,7 +179,8 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
           `the privacy budget covers only ${this.done() + rounds} of ${plan.rounds} rounds`,
         )
     }
-    if (this.done() < plan.rounds) await this.#gather(firstWorkerFactor, plan.workers)
+    const wanted = this.#options.firstWorkers?.() ?? plan.workers
+    if (this.done() < plan.rounds) await this.#gather(firstWorkerFactor, wanted)
     if (!isResumed) await this.#check.run(0, () => this.#tasksAhead(1), true)
     this.#traffic()
     if (isResumed) return

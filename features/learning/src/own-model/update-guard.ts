@@ -153,7 +153,8 @@ export class UpdateGuard implements Disposable {
     const begun = this.#take('train')
     const { model, digest, privacy, unit } = begun
     const noisy = hidesWorkers(privacy) ? privacy : undefined
-    const trained = noisy ? this.#fitting(file, begun) : checked(file, begun, claimed)
+    const trained = this.#fitting(file, begun)
+    if (noisy === undefined) check(file, begun, claimed)
     const examples = noisy ? 1 : claimed
     const pay = (share = 1) => this.#pay(privacy, { rounds: 1 }, noisy ? share : 1)
     if (digest === undefined && noisy === undefined) {
@@ -305,10 +306,9 @@ export class UpdateGuard implements Disposable {
   }
 }
 
-function checked(data: Uint8Array, { model, frozen }: Begun, examples: number): Tensors {
+function check(data: Uint8Array, { model, frozen }: Begun, examples: number): void {
   const update = readUpdate({ ...ownUpdate, data, examples }, model, { frozen: [...frozen] })
   if ('reason' in update) throw unusable(update.detail)
-  return update.tensors
 }
 
 function unusable(detail: string | undefined): LearningError {

@@ -99,7 +99,7 @@ function privacyIn(parameters: TaskParameters): TaskPrivacy | undefined {
     if (isUsable(updateClip) && isUsable(updateNoise))
       return { clip: updateClip, noise: updateNoise }
   } else if (isUsable(exampleClip) && isUsable(exampleNoise) && isUsable(metricNoise)) {
-    if (!isForWorkers && isUsable(rate) && rate <= 1 && isCount(steps) && steps > 0)
+    if (!isForWorkers && isUsable(rate) && rate < 1 && isCount(steps) && steps > 0)
       return { clip: exampleClip, noise: exampleNoise, examples: { rate, steps, metricNoise } }
   }
   throw refusal('this training asks for noise or a limit that would not hide the data')

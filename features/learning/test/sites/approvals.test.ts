@@ -152,3 +152,18 @@ test(
     assert.equal(at('north').trust.list().length, 2)
   },
 )
+
+test(
+  'a relay that becomes the coordinator gets only that role, until the site leaves',
+  slow,
+  async (t) => {
+    const { at, site } = await scene(t)
+    const [{ trust }, agent] = [at('north'), at('other').id]
+    await trust.add({ agent, roles: ['relay'], source: 'configuration', addedMs: 1 })
+    await site.join(await at('other').invite(), {}, t.signal)
+    assert.deepEqual(trust.get(agent)?.roles, ['relay', 'coordinator'])
+    await site.leave()
+    const { roles, source } = trust.get(agent) ?? {}
+    assert.deepEqual([roles, source], [['relay'], 'configuration'])
+  },
+)

@@ -265,3 +265,21 @@ test('a sample of the sites trains in each round, once all are ready', slow, asy
   assert.match(run.lines.join('\n'), /round 3 of 3.*from 1 update/)
   assert.equal(await all.weightOf('one'), expectedWeight(2, 0.5, 3))
 })
+
+test(
+  'a training begins without sites that are not ready, and resumes without a removed one',
+  slow,
+  async () => {
+    await using all = await federation({ north: 2, south: 6 })
+    const { lab, words } = all
+    const [north, south] = all.sites
+    const noisy = await lab.run(...words('one', '--epsilon', '1', '--clip', '1000'))
+    assert.match(noisy.stderr, /^error.*the noise will bury the model/)
+    await north.ok('site', 'allow', 'train.py')
+    const { stderr } = await lab.run(...words('one', '--per-round', '1', '--min-agents', '1'))
+    assert.match(stderr, /round 3 of 3/)
+    await lab.ok('trust', 'remove', south.id)
+    await lab.ok('learn', 'start', '--home', 'one', '--rounds', '4')
+    assert.equal(await all.weightOf('one'), expectedWeight(2, 0.5, 4))
+  },
+)

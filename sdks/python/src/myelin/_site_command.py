@@ -118,7 +118,8 @@ async def _start_guard(terms: dict[str, Any]) -> Guard:
 def _load(terms: dict[str, Any], reporter: _Reporter) -> ModuleType:
     path = Path(terms["folder"], terms["entry"])
     # Modules come from the approved folder, and never from that of the data.
-    sys.path[:] = [terms["folder"], *(one for one in sys.path if one not in ("", os.getcwd()))]
+    barred = {os.path.realpath(one) for one in (terms["data"], os.getcwd())}
+    sys.path[:] = [terms["folder"], *(one for one in sys.path if os.path.realpath(one) not in barred)]
     try:
         os.chdir(terms["data"])
     except OSError:

@@ -164,9 +164,7 @@ export class LastingTraining {
     const aggregates = given.aggregate === true
     using steered = await steer(plan, steering, { ...program, aggregates, home, output })
     if (experiment === undefined) return await coordinateModel({ ...options, steered }, parts)
-    // A sample is drawn from all sites.
-    const { quorum } = steering ?? {}
-    const sitesMin = quorum === undefined || quorum === plan.sample ? plan.workers : quorum
+    const sitesMin = steering?.quorum ?? plan.workers
     const show = (line: object, text: string) => {
       if ('agent' in line) {
         this.#record.siteStates = { ...this.#record.siteStates, [String(line.agent)]: text }
@@ -183,10 +181,11 @@ export class LastingTraining {
       show,
     })
     const needsAll = sitesMin === plan.workers
-    const whole = { ...steered.plan, needsAll }
+    const whole = { quorum: plan.sample ?? plan.workers, ...steered.plan, needsAll }
     const hooks = {
       ...steered.hooks,
       doWorkersRestart: true,
+      firstWorkers: () => Math.max(sitesMin, sites.ready),
       ...(needsAll && { gatherMs: siteReturnMs }),
     }
     try {

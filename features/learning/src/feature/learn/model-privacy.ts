@@ -69,8 +69,9 @@ async function exampleNoise(plan: ModelPlan, given: Given, budget: Budget): Prom
   if (given['max-noise'] !== undefined)
     throw usageError('--max-noise is for the noise that hides whole sites; leave it out')
   const rate = aboveZero('sample-rate', given['sample-rate']) ?? sampleRateByDefault
-  if (rate < taskClipMin || rate > 1)
-    throw usageError(`--sample-rate must be from ${taskClipMin} to 1`)
+  // An account tells by the rate whether a task has hidden single examples.
+  if (rate < taskClipMin || rate >= 1)
+    throw usageError(`--sample-rate must be at least ${taskClipMin}, and below 1`)
   const { budgetOf, exampleNoiseFor } = await import('../../own-model/model-budget.ts')
   const steps = Number(plan.parameters?.epochs ?? 1) * Math.floor(1 / rate)
   const { rounds } = plan

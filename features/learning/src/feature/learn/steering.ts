@@ -48,7 +48,7 @@ export interface Steered extends Disposable {
   readonly plan: ModelPlan
   readonly hooks: Pick<
     TrainingOptions,
-    'valuesFor' | 'onRound' | 'end' | 'aggregate' | 'doWorkersRestart'
+    'valuesFor' | 'onRound' | 'end' | 'aggregate' | 'doWorkersRestart' | 'firstWorkers'
   >
 }
 

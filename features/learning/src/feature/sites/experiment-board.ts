@@ -14,8 +14,10 @@ import {
   decodeJson,
   detailOf,
   encodeJson,
+  isReady,
   type Offer,
   type Report,
+  removedDetail,
   requestCheck,
 } from './protocol.ts'
 
@@ -63,7 +65,7 @@ export class ExperimentBoard {
     try {
       while (!signal.aborted && this.#open.has(experiment)) {
         const states = terms.sites.map(({ agent }) => this.#stateOf(agent, experiment))
-        const ready = states.filter(({ state }) => /^(?:ready|joining|running)$/.test(state))
+        const ready = states.filter(({ state }) => isReady(state))
         if (!experiment.hasBegun && ready.length >= terms.sitesMin) {
           experiment.hasBegun = true
           this.#announce()
@@ -162,7 +164,7 @@ export class ExperimentBoard {
 
   #stateOf(agent: AgentId, experiment: Experiment): SiteState {
     const { clock } = this.#host
-    if (this.#host.judge.isShut(agent)) return { agent, state: 'failed', detail: 'it was removed' }
+    if (this.#host.judge.isShut(agent)) return { agent, state: 'failed', detail: removedDetail }
     const visit = experiment.present.get(agent)
     const report = reportOf(agent, experiment)
     const isHere =

@@ -68,15 +68,15 @@ export async function planExperiment(
   const agentHome = given === undefined ? before?.agentHome : resolve(given)
   await using agent = await openStandingAgent(host, agentHome)
   // After a restart, a name could lead to another agent.
-  const asked = before?.sites.map(({ agent }) => agent) ?? names
-  const found = await orTooOld(agent.call('site-find', { names: asked }))
-  const twice = names.find((_, at) => found.sites.indexOf(found.sites[at]!) < at)
+  const found = await orTooOld(agent.call('site-find', { names: before ? [] : names }))
+  const ids = before?.sites.map(({ agent }) => agent) ?? found.sites
+  const twice = names.find((_, at) => ids.indexOf(ids[at]!) < at)
   if (twice !== undefined) throw usageError(`--sites names ${printable(twice)} twice`)
   if (found.home === resolve(home))
     throw usageError(
       '--home names the folder of the training; name that of your agent with --agent-home',
     )
-  const sites = names.map((name, at) => ({ name, agent: found.sites[at]! }))
+  const sites = names.map((name, at) => ({ name, agent: ids[at]! }))
   return {
     version: 1,
     program,

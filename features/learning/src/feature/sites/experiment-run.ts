@@ -105,14 +105,15 @@ export class ExperimentRun {
     const { trainer } = this.offer
     await forgetTrainer(host, store)
     // Joining would change the roles of a known peer, and the end of the experiment would forget it.
-    if (trainer === host.fabric.id || host.home.trust.get(trainer) !== undefined)
+    const isKnown = host.home.trust.get(trainer) !== undefined || host.core.isPinned(trainer)
+    if (trainer === host.fabric.id || isKnown)
       throw new Error('the site trusts the agent of this training already; train in another --home')
-    await store.saveTrainer(trainer)
     for (let failures = 1; ; failures += 1) {
       const { token = '' } = this.offer
       const decoded = decodeJoinToken(token)
       if (!decoded.ok || decoded.value.issuer !== trainer || decoded.value.isSwarm)
         throw new Error('the token is not one of this training')
+      await store.saveTrainer(trainer)
       try {
         await host.core.useJoinToken(token, { roles: ['coordinator'], signal })
         return

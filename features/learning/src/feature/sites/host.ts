@@ -12,6 +12,7 @@ export interface SitesCore {
     token: string,
     options: { readonly roles?: readonly string[] | undefined; readonly signal: AbortSignal },
   ): Promise<AgentId>
+  isPinned(peer: AgentId): boolean
   /** Ends the trust and the sessions, and deletes the addresses. Unlike a removal, it lets the peer be joined again. */
   forgetJoined(peer: AgentId): Promise<void>
 }

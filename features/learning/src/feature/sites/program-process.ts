@@ -49,6 +49,8 @@ export async function runProgram(start: ProgramStart, signal: AbortSignal): Prom
   const hasCommand = launch.command.every((word) => !isAbsolute(word) || existsSync(word))
   const environment = {
     ...launch.environment,
+    // Otherwise, a process that the program starts would import from the folder of the data.
+    PYTHONSAFEPATH: '1',
     ...(hasCommand && { MYELIN_COMMAND: commandVariable(launch.command) }),
   }
   using groups = new ProcessGroups(graceMs)

@@ -91,3 +91,9 @@ export function decodeJson<Value>(check: Check<Value>, bytes: unknown): Value | 
 export function detailOf(words: string): string {
   return words.slice(0, detailLengthMax).replace(/\p{C}+/gu, ' ') || 'no reason is known'
 }
+
+export const removedDetail = 'it was removed'
+
+export function isReady(state: string): boolean {
+  return state === 'ready' || state === 'joining' || state === 'running'
+}

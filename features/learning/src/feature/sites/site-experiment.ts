@@ -12,6 +12,7 @@ import { type ExperimentPlan, openStandingAgent, savePlan } from './experiment-p
 import { contactBackoff, graceMs, tokenLifetimeMs } from './limits.ts'
 import type { ExperimentTerms, SiteState } from './methods.ts'
 import { idOf } from './program.ts'
+import { isReady, removedDetail } from './protocol.ts'
 import { stateText } from './site-words.ts'
 import { tokenAddresses } from './training-addresses.ts'
 
@@ -37,6 +38,7 @@ export class SiteExperiment {
   #offering: Promise<void> | undefined
   /** Aborts when the command is stopped, or too few sites are left. */
   readonly signal: AbortSignal
+  #trainer: TrainingAgent | undefined
 
   constructor(plan: ExperimentPlan, parts: ExperimentParts) {
     this.#plan = plan
@@ -48,6 +50,7 @@ export class SiteExperiment {
   async gather(trainer: TrainingAgent): Promise<void> {
     const { program, announce } = this.#plan
     const { sitesMin, show } = this.#parts
+    this.#trainer = trainer
     await savePlan(this.#parts.home, this.#plan)
     const addresses = tokenAddresses(trainer.addresses, announce)
     const sites = []
@@ -66,6 +69,11 @@ export class SiteExperiment {
     this.signal.throwIfAborted()
     this.signal.addEventListener('abort', () => this.#begun.reject(this.signal.reason))
     await this.#begun.promise
+  }
+
+  /** How many sites the first round can count on. */
+  get ready(): number {
+    return [...this.#states.values()].filter(({ state }) => isReady(state)).length
   }
 
   /** The error of the training names no site, and this one does. */
@@ -118,6 +126,9 @@ export class SiteExperiment {
       `${printable(sites.find((site) => site.agent === one.agent)?.name ?? '', 64)} ${stateText(one)}`
     const one = { agent, state, detail }
     this.#states.set(agent, one)
+    // The training has an agent of its own, which the site may have joined already.
+    if (detail === removedDetail)
+      this.#trainer?.trust.remove(agent).catch((error: unknown) => this.#failed.abort(error))
     show(
       { event: 'site', site: sites.find((site) => site.agent === agent)?.name, ...one },
       textOf(one),

@@ -9,7 +9,7 @@ import type { SitesHost } from './host.ts'
 import { abandonedMs, contactBackoff, displacedMs, graceMs, reviewMs } from './limits.ts'
 import { isSameProgram, type ProgramId } from './program.ts'
 import type { ProgramList } from './program-list.ts'
-import { detailOf, type Offer, type Progress } from './protocol.ts'
+import type { Offer, Progress } from './protocol.ts'
 import type { SiteStore } from './site-store.ts'
 
 export interface OfferedExperiment extends ProgramId, Progress {
@@ -42,6 +42,9 @@ export class SiteRunner {
     return this.#mutex.run(this, async () => {
       try {
         if (restarts) await this.#stopRun()
+        // Other terms may let the site take part after all.
+        for (const [key, { state }] of restarts ? this.#ended : [])
+          if (state === 'refused' || state === 'failed') this.#ended.delete(key)
         if (!this.#isStopped) await this.#review()
         this.problem = undefined
       } catch (error) {
@@ -109,7 +112,8 @@ export class SiteRunner {
         await this.#programs.receive(program, link.agent, needed)
       } catch (error) {
         if (Object(error).kind === 'recoverable') continue
-        const detail = detailOf(`the site cannot take the program: ${describeError(error)}`)
+        this.#host.logger.log('warn', 'site-failed', { reason: describeError(error) })
+        const detail = 'the site cannot take the program; see its log'
         this.#ended.set(key, { state: 'failed', detail })
       }
     }

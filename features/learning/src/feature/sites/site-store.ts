@@ -1,7 +1,6 @@
 // The files of a site in its home (docs/reference/standing-sites.md#files). The variables of its programs may
 // hold secrets, so they are encrypted with the passphrase of the home, if that has one.
 
-import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Random, type Store, utf8Encode } from '@myelin/base'
 import {
@@ -17,6 +16,7 @@ import {
   record,
   whole,
 } from '@myelin/base/check'
+import { canOthersChange } from '@myelin/command/surroundings'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, isSealedSecret, openSecret, sealSecret } from '@myelin/identity'
 import { coordinatorsMax } from './limits.ts'
@@ -35,8 +35,11 @@ interface Sealed extends ReturnType<typeof sealSecret> {}
 
 const siteCheck = record({
   version,
-  /** `wasKnown`: it was trusted before, and stays so when the site leaves. */
-  coordinators: listOf(record({ agent: agentIdCheck, wasKnown: flag }), coordinatorsMax),
+  /** `wasKnown`: it was trusted before, and stays so when the site leaves. `addsRole`: it was no coordinator. */
+  coordinators: listOf(
+    record({ agent: agentIdCheck, wasKnown: flag, addsRole: flag }),
+    coordinatorsMax,
+  ),
   terms: termsCheck,
   launch: custom<Sealed>('sealed', (value) => isSealedSecret(Object(value))),
 })
@@ -150,9 +153,7 @@ export class SiteStore {
     const { store, path } = this.#home
     const bytes = await store.get(key)
     if (bytes === undefined) return undefined
-    const uid = process.geteuid?.()
-    const file = path === undefined || uid === undefined ? undefined : await stat(join(path, key))
-    if (file !== undefined && (file.uid !== uid || (file.mode & 0o022) !== 0))
+    if (path !== undefined && (await canOthersChange(join(path, key))))
       throw unusable(key, 'can be changed by another user')
     const value = decodeJson(check, bytes)
     if (value !== undefined) return value

@@ -5,7 +5,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KeyedMutex } from '@myelin/base'
 import { parameterFault } from '@myelin/feature'
-import { type AgentId, decodeJoinToken } from '@myelin/identity'
+import { type AgentId, decodeJoinToken, isOnlyRelay, type TrustEntry } from '@myelin/identity'
 import { forgetTrainer } from './experiment-run.ts'
 import type { SitesHost } from './host.ts'
 import { coordinatorsMax } from './limits.ts'
@@ -20,6 +20,13 @@ import type { Launch, SiteTerms } from './site-terms.ts'
 export interface SiteSetup {
   readonly terms?: SiteTerms | undefined
   readonly launch?: Launch | undefined
+}
+
+/** Trust by a setting, a pass or an introduction ends with its reason, so leaving must not keep it. */
+function isOwnersChoice(entry: TrustEntry | undefined): boolean {
+  return (
+    entry !== undefined && !isOnlyRelay(entry) && entry.source !== 'mesh' && !entry.introducedBy
+  )
 }
 
 export class Site {
@@ -62,14 +69,19 @@ export class Site {
       const others = before?.coordinators.filter((one) => one.agent !== agent) ?? []
       if (others.length >= coordinatorsMax)
         throw parameterFault(`a site can join at most ${coordinatorsMax} coordinators`)
-      const isTrusted = home.trust.get(agent) !== undefined
-      const wasKnown =
-        before?.coordinators.find((one) => one.agent === agent)?.wasKnown ?? isTrusted
-      await core.useJoinToken(token, { roles: isTrusted ? undefined : ['coordinator'], signal })
+      const entry = home.trust.get(agent)
+      const roles = entry?.roles ?? []
+      const lacksRole = !roles.includes('member') && !roles.includes('coordinator')
+      const earlier = before?.coordinators.find((one) => one.agent === agent)
+      const joined = earlier ?? { agent, wasKnown: isOwnersChoice(entry), addsRole: lacksRole }
+      await core.useJoinToken(token, {
+        roles: lacksRole ? [...roles, 'coordinator'] : roles,
+        signal,
+      })
       await this.store.saveSite({
         ...site,
         version: 1,
-        coordinators: [...others, { agent, wasKnown }],
+        coordinators: [...others, joined],
       })
       return agent
     })
@@ -116,8 +128,14 @@ export class Site {
       if (site !== undefined) await this.store.saveSite({ ...site, coordinators: [] })
       await this.runner?.review({ restarts: true })
       await forgetTrainer(this.host, this.store)
-      for (const { agent, wasKnown } of site?.coordinators ?? [])
-        if (!wasKnown) await core.forgetJoined(agent)
+      for (const { agent, wasKnown, addsRole } of site?.coordinators ?? []) {
+        const entry = home.trust.get(agent)
+        const roles = entry?.roles.filter((role) => !addsRole || role !== 'coordinator') ?? []
+        if (entry !== undefined && wasKnown) await home.trust.add({ ...entry, roles })
+        else if (entry !== undefined && roles.join() === 'relay')
+          await home.trust.add({ ...entry, roles, source: 'configuration' })
+        else if (!wasKnown) await core.forgetJoined(agent)
+      }
       if (home.path !== undefined)
         await rm(join(home.path, runStore), { recursive: true, force: true })
       await this.store.clear()

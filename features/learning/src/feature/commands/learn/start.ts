@@ -120,10 +120,9 @@ export const learnStart = define({
     const sitesMin = wholeNumber('min-agents', options['min-agents'], isPrivate ? 3 : 1, 256)
     if ((wait ?? sitesMin) !== undefined && target === undefined && !isOwnModel(model))
       throw usageError('--wait and --min-agents need --target, or --model with a .safetensors file')
-    const wanted = experiment && (Number(given['per-round']) || experiment.sites.length)
     const steering = steeringOf(
       { ...options, model },
-      { wait, quorum: sitesMin ?? (isBare ? undefined : wanted) },
+      { wait, quorum: sitesMin },
       isBare ? before.steering : undefined,
     )
     if (experiment !== undefined && (sitesMin ?? 0) > experiment.sites.length)

@@ -1,6 +1,12 @@
 // How the commands of a site reach its agent, whether that runs or not.
 
-import { type AgentCalls, type AgentChoice, type CommandHost, usageError } from '@myelin/command'
+import {
+  type AgentCalls,
+  type AgentChoice,
+  type CommandHost,
+  isTooOld,
+  usageError,
+} from '@myelin/command'
 import type { SiteMethods } from '../methods.ts'
 
 export type SiteAgent = AgentCalls<SiteMethods>
@@ -14,7 +20,7 @@ export async function orTooOld<Value>(answer: Promise<Value>): Promise<Value> {
   try {
     return await answer
   } catch (error) {
-    if (!/method must be one of/.test(Object(error).message)) throw error
+    if (!isTooOld(error)) throw error
     throw usageError(
       'the running agent is too old for standing sites; restart it with this version',
     )
