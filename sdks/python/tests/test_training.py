@@ -90,16 +90,18 @@ class OwnModel(unittest.IsolatedAsyncioTestCase):
     async def test_a_budget_adds_noise_and_a_worker_keeps_to_its_own_demands(self):
         account = self.enterContext(tempfile.TemporaryDirectory())
         first = {"count": np.array(0), "w": np.zeros(4000, "f4")}
-        async with Training(first, workers=2, rounds=2, epsilon=8, noise=2, clip=0.5) as training:
+        plan = {"epsilon": 8, "noise": 2, "clip": 0.5}
+        async with Training(first, workers=2, rounds=2, **plan) as training:
             strict = worker(training.tokens[0], add_one, private=True)
             thrifty = worker(training.tokens[1], add_one, epsilon=2.5, account=account)
             ends = await asyncio.gather(strict, thrifty, return_exceptions=True)
-            rounds = []
-            with self.assertRaisesRegex(myelin.MyelinError, "round 2 .*exceed the budget of this worker"):
-                async for result in training:
-                    rounds.append(result)
+            with self.assertRaisesRegex(myelin.MyelinError, "before round 1.*exceed the budget of this"):
+                await anext(aiter(training))
         self.assertIn("insists on secure aggregation", str(ends[0]))
         self.assertIn("exceed the budget of this worker", str(ends[1]))
+        async with Training(first, workers=1, rounds=1, **plan) as training:
+            await worker(training.tokens[0], add_one, epsilon=2.5, account=account)
+            rounds = [result async for result in training]
         self.assertAlmostEqual(rounds[-1].epsilon, 2, delta=0.1)
         self.assertAlmostEqual(training.weights()["w"].std(), 2, delta=0.2)
         self.assertEqual(training.weights()["count"], 0)
