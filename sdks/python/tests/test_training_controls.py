@@ -167,7 +167,9 @@ class Controls(unittest.IsolatedAsyncioTestCase):
             return Update({"head": task.tensors["head"] + 4}, 1)
 
         training = Training(first, workers=2, rounds=1, frozen=["body.*"], server_rate=0.5, aggregate=mean)
-        await run(training, (adding(2), {}), (only_head, {}))
+        with self.assertLogs("myelin", "WARNING") as logs:
+            await run(training, (adding(2), {}), (only_head, {}))
+        self.assertEqual([line.count("body.0") for line in logs.output], [1, 1])
         found = {name: one[0] for name, one in training.weights().items()}
         self.assertEqual(found, {"body.0": 1, "body.1": 1, "head": 1.5})
         with self.assertRaisesRegex(myelin.MyelinError, "names no tensor"):

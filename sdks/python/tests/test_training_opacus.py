@@ -126,6 +126,13 @@ class OneTask(unittest.TestCase):
 
         self.train(nn.Linear(8, 2), in_parts)
 
+    def test_the_model_may_clear_the_gradients(self):
+        def clearing(model, optimizer, loader):
+            optimizer.zero_grad = model.zero_grad
+            steps(model, optimizer, loader)
+
+        self.train(nn.Linear(8, 2), clearing)
+
     def test_a_loop_that_the_account_does_not_describe_is_refused(self):
         def afterwards(model, optimizer, loader):
             steps(model, optimizer, loader)

@@ -21,5 +21,6 @@ export const trainingFiles = [
   'network.safetensors',
   'table.checkpoint',
   'report.json',
+  'site-figures.json',
   experimentFile,
 ] as const

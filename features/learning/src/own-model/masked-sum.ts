@@ -47,6 +47,8 @@ export interface MaskedSumParts {
   /** What a worker has sent in a stream. */
   readonly takeUpload: (worker: AgentId) => ArrivingFile | undefined
   readonly onTurn?: OnTurn
+  /** No vector is asked for until this has resolved. */
+  readonly pay: (() => Promise<void>) | undefined
   /** The memory of vectors that have been added. New memory costs more time than adding one. */
   readonly spares: Uint8Array[]
 }
@@ -104,10 +106,15 @@ export class MaskedSum {
     }
     signal.addEventListener('abort', stop)
     const aggregation = aggregationOf(task, random, { round, length, width })
+    let paid: Promise<void> | undefined
     const summed = await collectSum(aggregation, [...step.counted], {
       taskFor: () => task,
       keyOf: (worker) => this.#keys.get(worker)!,
-      ask: (worker, question) => this.#ask(worker, question),
+      ask: async (worker, question) => {
+        if (question.step === 'task') paid ??= this.#parts.pay?.()
+        if (paid !== undefined) await paid
+        return await this.#ask(worker, question)
+      },
       turns: { clock, signal },
       onAdded: (vector) => this.#keep(vector),
       // There are no receipts.

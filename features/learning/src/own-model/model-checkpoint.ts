@@ -1,8 +1,8 @@
 // The state of a training between two rounds: the weights as a safetensors file, which has the results of the
 // rounds and the places of the workers among its texts. So the checkpoint is also the file that a user takes away,
-// and has neither the names nor the figures of single workers.
+// so the names and figures of single workers are in another one.
 
-import type { Logger, Store } from '@myelin/base'
+import { type Logger, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import type { Member } from '../rounds/roster.ts'
 import { decodeSafetensors, safetensorsMetadata, safetensorsParts } from '../tensors/safetensors.ts'
 import type { GlobalModel } from './global-model.ts'
@@ -14,6 +14,7 @@ import type { LastSum } from './narrow-sum.ts'
 /** Where the checkpoint lies in a store. */
 export const modelCheckpointPath = 'model.safetensors'
 
+const sitesPath = 'site-figures.json'
 const roundsKey = 'myelin.rounds'
 const workersKey = 'myelin.workers'
 const sumKey = 'myelin.last-sum'
@@ -42,6 +43,10 @@ export async function saveModel(
     [workersKey]: workers,
     ...(lastSum && { [sumKey]: JSON.stringify(lastSum) }),
   }
+  const sites = rounds.flatMap(({ round, sites }) => (sites ? [[round, sites]] : []))
+  if (sites.length > 0) await store.put(sitesPath, utf8Encode(JSON.stringify(sites)))
+  // An earlier training may have left its own.
+  else if (rounds.length === 1) await store.delete(sitesPath)
   if (store.putParts === undefined)
     return await store.put(modelCheckpointPath, await model.encode(metadata))
   const parts = safetensorsParts(Object.fromEntries(model.tensors), metadata)
@@ -64,16 +69,28 @@ export async function loadModel(
   } = safetensorsMetadata(file)
   if (!weights.ok || text === undefined) return undefined
   if (differenceOf(weights.value, first) !== undefined) return undefined
+  const sitesOf = await loadSites(store)
   const rounds = (JSON.parse(text) as ModelRound[]).map((result) => {
     const all = Object.entries(result.metrics)
     const usable = all.filter(([, value]) => isMetric(value))
     if (usable.length < all.length) logger?.log('warn', 'metric-skipped', { round: result.round })
-    return { ...result, metrics: Object.fromEntries(usable) }
+    const sites = sitesOf.get(result.round)
+    return { ...result, metrics: Object.fromEntries(usable), ...(sites && { sites }) }
   })
   return {
     tensors: weights.value,
     rounds,
     members: JSON.parse(workers),
     lastSum: sum === undefined ? undefined : JSON.parse(sum),
+  }
+}
+
+/** A training can go on without them. */
+async function loadSites(store: Store): Promise<ReadonlyMap<number, ModelRound['sites']>> {
+  const bytes = await store.get(sitesPath)
+  try {
+    return new Map(bytes && JSON.parse(utf8Decode(bytes) ?? ''))
+  } catch {
+    return new Map()
   }
 }

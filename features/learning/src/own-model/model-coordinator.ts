@@ -194,8 +194,10 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     await this.#check.run(this.done() + 1, () => this.#tasksAhead(0), false)
   }
 
+  /** Masked results stay with the workers until their sum, so a round that ends before it costs nothing. */
   async pay(round: number): Promise<boolean> {
-    if (await this.#spend({ rounds: 1 })) return true
+    const unpaid = this.#unpaid()
+    if (unpaid ? this.#account!.covers(unpaid) : await this.#spend({ rounds: 1 })) return true
     const mend = 'the privacy budget covers no round; use more noise or a larger epsilon'
     demand(round > 1, 'LEARNING_OPTION_INVALID', mend)
     this.#tell({ kind: 'budget-spent', round: round - 1, epsilon: this.#account!.spent })
@@ -203,11 +205,14 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   }
 
   spent(): { readonly epsilon?: number } {
-    return this.#account === undefined ? {} : { epsilon: this.#account.spent }
+    return this.#account ? { epsilon: this.#account.spentWith(this.#unpaid() ?? []) } : {}
   }
 
-  async train({ round, keepPayment }: RoundAttempt): Promise<Result<ModelRound, string>> {
-    const trained = await this.#steps.train(await this.#inputOf(round), keepPayment)
+  async train({ round }: RoundAttempt): Promise<Result<ModelRound, string>> {
+    const pay = async () => {
+      for (const use of this.#unpaid() ?? []) await this.#account!.spend(use)
+    }
+    const trained = await this.#steps.train(await this.#inputOf(round), pay)
     this.#reasons = trained.step.reasons
     return trained.fault === undefined
       ? ok(await this.#measure(round, trained))
@@ -296,6 +301,12 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     return coveredTasks({ rounds, measurements: tasks.measurements - 1 }, covers)
   }
 
+  /** What a masked round will cost at its sum. */
+  #unpaid(): readonly PrivacyUse[] | undefined {
+    const { privacy, isPrivate } = this.#options.plan
+    return privacy && isPrivate === true ? usesOf(privacy, { rounds: 1 }) : undefined
+  }
+
   /** Resolves to false if the budget does not cover these tasks. */
   async #spend(tasks: Partial<TaskCounts>): Promise<boolean> {
     const { privacy } = this.#options.plan
@@ -335,7 +346,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
       ...(loss !== undefined && { loss }),
       ...this.#traffic(),
       ...(missing.updates + missing.measurements > 0 && { missing }),
-      ...this.spent(),
+      ...(this.#account && { epsilon: this.#account.spent }),
       ...(sites.length > 0 && { sites }),
     }
     this.#rounds = withRecentSites([...this.#rounds, result])

@@ -117,7 +117,7 @@ export interface ModelRound {
   readonly missing?: RoundGaps
   /** What has been spent of the budget, if there is one. */
   readonly epsilon?: number
-  /** The figures of each worker, unless the training is private. A resumed training lacks those of its earlier rounds. */
+  /** The figures of each worker, unless the training is private. Only those of the latest rounds are stored. */
   readonly sites?: readonly SiteFigures[]
 }
 

@@ -63,9 +63,9 @@ export class ModelSteps implements AsyncDisposable {
     this.#disk = new UnnamedFiles(options.folder)
   }
 
-  /** Moves the model on, unless the result has a fault. */
-  async train(input: RoundInput, keepPayment: () => void): Promise<Trained> {
-    if (this.#plan.isPrivate === true) return await this.#trainMasked(input, keepPayment)
+  /** Moves the model on, unless the result has a fault. With masks, it calls `pay` before a result can leave a worker. */
+  async train(input: RoundInput, pay: () => Promise<void>): Promise<Trained> {
+    if (this.#plan.isPrivate === true) return await this.#trainMasked(input, pay)
     await using updates = new RoundUpdates(this.#disk)
     const step = await this.#workers.step(input, updates)
     const fault = step.counted.size === 0 ? 'gave no usable update' : this.#lackOf(step)
@@ -112,7 +112,7 @@ export class ModelSteps implements AsyncDisposable {
     return size < quorum ? `has only ${size} of the ${quorum} updates of its quorum` : undefined
   }
 
-  async #trainMasked(input: RoundInput, keepPayment: () => void): Promise<Trained> {
+  async #trainMasked(input: RoundInput, pay: () => Promise<void>): Promise<Trained> {
     const model = input.model.trained
     const isKnown = ({ agent }: Member) => this.lastSum?.workers.includes(agent)
     const sumUnit = this.#workers.roster.present.every(isKnown) ? this.lastSum?.unit : undefined
@@ -120,14 +120,11 @@ export class ModelSteps implements AsyncDisposable {
     const step = await this.#workers.step({ ...input, values }, new HeldResults('train'))
     const tooFew = { step, fault: 'has too few updates for a masked sum' }
     const lack = step.counted.size < aggregationMembersMin ? tooFew.fault : this.#lackOf(step)
-    if (lack !== undefined) {
-      keepPayment()
-      return { step, fault: lack }
-    }
+    if (lack !== undefined) return { step, fault: lack }
     const isNoisy = hidesWorkers(this.#plan.privacy)
     const weights = countOf(model)
     const [length, width] = sumUnit ? [narrowLength(model), 1] : [weights + 1, changeWidth(weights)]
-    const sum = await this.#workers.sum(input.model, step, length, width)
+    const sum = await this.#workers.sum(input.model, step, length, width, { pay })
     const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
     if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
     const { examples, changed } = sumUnit
@@ -152,7 +149,7 @@ export class ModelSteps implements AsyncDisposable {
     const step = await this.#workers.step(input, held)
     const { names } = held
     if (names.length === 0) return { step, metrics: {} }
-    const sum = await this.#workers.sum(input.model, step, 2 * names.length, metricWidth, names)
+    const sum = await this.#workers.sum(input.model, step, 2 * names.length, metricWidth, { names })
     if (!sum.ok) {
       for (const worker of step.counted) step.reasons.set(worker, 'was in a sum that has failed')
       step.counted.clear()

@@ -171,7 +171,7 @@ export class ModelWorkers implements AsyncDisposable {
     step: ModelStep,
     length: number,
     width: number,
-    names: readonly string[] = [],
+    { names = [], pay }: { names?: readonly string[]; pay?: () => Promise<void> } = {},
   ): Promise<Result<Uint32Array, string>> {
     const { coordinator } = this
     const { clock, signal, random, gatherMs, plan, onTurn } = this.#options
@@ -189,6 +189,7 @@ export class ModelWorkers implements AsyncDisposable {
       random: random!,
       round: step.task.round,
       digest,
+      pay,
       spares: this.#spareVectors,
       onTurn,
       takeUpload: (worker) => this.#transfers.take(worker),

@@ -9,7 +9,7 @@ import type { GlobalModel } from './global-model.ts'
 import { decodeNames, decodeUnusable, hidingActions } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
-import { countOf } from './model.ts'
+import { countOf, theTensor } from './model.ts'
 import { hidesWorkers } from './model-budget.ts'
 import type { ModelEvent, ModelPlan } from './model-events.ts'
 import { ModelPieces, pieceActions } from './model-pieces.ts'
@@ -105,6 +105,10 @@ export class StepResults {
     const { results } = this.#parts
     const forUpdate = state === 'busy' ? trainMetricsIn(metrics) : {}
     if (Object.keys(forUpdate).length > 0) this.#trainMetrics.set(from, forUpdate)
+    if (metrics.changesFrozen !== undefined && this.#parts.plan.frozen?.includes(detail ?? '')) {
+      const text = `a worker changes ${theTensor(detail ?? '')}, which is frozen, so that is lost; freeze the same layers at the workers, and put them in evaluation mode`
+      this.#parts.tell({ kind: 'warning', text })
+    }
     if (state === 'done' && results instanceof PlanAnswers) {
       if (!((metrics.rounds ?? 0) >= results.rounds))
         results.short.set(from, `will stop early: ${shownDetail(detail)}`)

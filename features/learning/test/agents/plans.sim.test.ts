@@ -335,3 +335,21 @@ test(
     assert.match(said.join(), /holds for each example, and not for all its data/)
   },
 )
+
+for (const who of ['a site', 'the coordinator'])
+  test(`a masked round costs nothing more if ${who} restarts before its sum`, slow, async (t) => {
+    const scene = new VirtualTraining(t)
+    await scene.coordinate({ model, plan: { workers: 3, isPrivate: true, ...noisy(2) } })
+    const first = new AbortController()
+    await scene.work({ ...adding(0), signal: first.signal })
+    await scene.work(adding(0))
+    await scene.work({ train: (task) => scene.pause(20_000).then(() => adding(0).train(task)) })
+    const { rounds } = await scene.finish(hourMs, async () => {
+      await scene.pause(10_000)
+      if (who === 'the coordinator') return await scene.restart(1_000)
+      first.abort()
+      await scene.workAgain(0, adding(0))
+    })
+    assert.equal(rounds.at(-1)?.round, 2)
+    assert.ok(Math.abs(rounds[2]!.epsilon! - 8) < 0.01)
+  })

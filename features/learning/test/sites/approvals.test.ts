@@ -81,7 +81,10 @@ test(
     await unjoined.reach(/^away/)
     assert.deepEqual(
       [await listed(), unjoined.states],
-      [[[idOf(first).digest, 'waiting']], ['away']],
+      [
+        [[idOf(first).digest, 'waiting']],
+        ['away its agent is connected, but asks for no experiment; has it run "myelin site join"?'],
+      ],
     )
     await at('other').features.open(sites)
     const ask = async (request: object) => {

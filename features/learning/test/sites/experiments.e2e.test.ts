@@ -52,6 +52,7 @@ test('a program runs only when it is approved, and its training is forgotten', s
   const second = lab.start(...words('two'))
   await second.line(/north waits for its owner to approve/)
   assert.match(await north.ok('site', 'programs'), /train\.py +waiting \(changed\)/)
+  assert.match(await north.ok('site', 'show', 'train.py'), /w \+ 0\.25/)
   await north.ok('site', 'reject', 'train.py', digestOf(0.25).slice(0, 8))
   assert.equal(await second.exit, 1)
   await second.line(/needs 2 of its 2 sites, but north has rejected the program/)

@@ -112,6 +112,9 @@ class PrivateSteps:
         self._taken += 1
         self._progress(self._taken / self._steps)
         self._trained = [one.detach().clone() for one in private.params]
+        # ``model.zero_grad()`` would leave these behind.
+        for one in private.params:
+            one.grad_sample = one.summed_grad = None
 
     def _wrong_count(self, taken: str) -> str:
         epochs = self._parameters.get("epochs", 1)

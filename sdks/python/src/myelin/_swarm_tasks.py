@@ -150,9 +150,27 @@ def sent_weights(weights: Mapping[str, Any], task: Task, base: Buffer) -> dict[s
         return (tensor.data_ptr(), tensor.shape) if hasattr(tensor, "data_ptr") else id(tensor)
 
     known = {identity(tensor) for name, tensor in weights.items() if name in task.tensors}
-    frozen = set(json.loads(tensors.metadata(base).get(FROZEN_KEY, "[]"))) if task.tensors else set()
+    frozen = _frozen_in(base) if task.tensors else set()
     own = {name: one for name, one in weights.items() if name in task.tensors or identity(one) not in known}
     return {name: one for name, one in own.items() if name not in frozen}
+
+
+def changed_frozen(weights: Mapping[str, Any], base: Buffer) -> str | None:
+    """The name of a frozen tensor that an update has changed."""
+    import numpy as np
+
+    names = sorted(_frozen_in(base).intersection(weights))
+    before = tensors.unpack(base) if names else {}
+    for name in names:
+        now = tensors.unpack(tensors.pack({name: weights[name]}))[name]
+        # A site may hold its frozen layers with fewer bits.
+        if now.shape != before[name].shape or not np.allclose(now, before[name], 1e-2, 1e-6):
+            return name
+    return None
+
+
+def _frozen_in(base: Buffer) -> set[str]:
+    return set(json.loads(tensors.metadata(base).get(FROZEN_KEY, "[]")))
 
 
 def write_update(

@@ -7,6 +7,7 @@ import contextlib
 import hashlib
 import inspect
 import json
+import logging
 import math
 import time
 from collections.abc import Awaitable, Callable, Mapping
@@ -23,12 +24,24 @@ from ._metrics import bounded_means, means_of
 from ._pieces import SECONDS, printable
 from ._private_task import PrivateTask, hides_each_example, require_opacus
 from ._swarm_contact import is_passing
-from ._swarm_tasks import Evaluate, Measurement, Task, Train, Update, read_task, sent_weights, write_update
+from ._swarm_tasks import (
+    Evaluate,
+    Measurement,
+    Task,
+    Train,
+    Update,
+    changed_frozen,
+    read_task,
+    sent_weights,
+    write_update,
+)
 from ._weight_streams import Outgoing, WeightStreams, off_loop
 from .errors import MyelinError
 
 if TYPE_CHECKING:
     from .agent import Agent
+
+log = logging.getLogger("myelin")
 
 # The bounds of ``clip`` and ``noise``, as in the workers in TypeScript.
 _CLIP_MIN = 1e-6
@@ -74,6 +87,7 @@ class Worker:
         self._compressor = Compressor()
         self._kept: dict[str, _Kept] = {}
         self._computed = 0.0
+        self._has_checked_frozen = False
 
     @property
     def advanced(self) -> float:
@@ -163,6 +177,8 @@ class Worker:
         await self._tell(task.id, "busy", progress=0.0)
         is_private = hides_each_example(task.parameters)
         update = await (self._train_privately(task, body) if is_private else _call(self.train, task))
+        if task.tensors and isinstance(update.weights, Mapping) and not self._has_checked_frozen:
+            await self._check_frozen(task, update.weights, body)
         compressor = None if is_guarded else self._compressor
         fields, data, confirm = await off_loop(
             len(body), lambda: write_update(update, task, body, memory, compressor)
@@ -190,6 +206,16 @@ class Worker:
             return await self._send_update(fields, outgoing, confirm, task_id)
 
         return send
+
+    async def _check_frozen(self, task: Task, weights: Mapping[str, Any], body: Buffer) -> None:
+        self._has_checked_frozen = True
+        if (name := await off_loop(len(body), partial(changed_frozen, weights, body))) is not None:
+            log.warning(
+                "train changes the tensor %r, which is frozen in this training, so that is lost", name
+            )
+            # Noise that hides all data of this worker does not cover such a message.
+            if "updateNoise" not in task.parameters:
+                await self._tell(task.id, "busy", detail=name, metrics={"changesFrozen": 1.0})
 
     async def _train_privately(self, task: Task, body: Buffer) -> Update:
         private = PrivateTask(task.parameters, partial(tensors.unpack, body), task.progress)

@@ -99,14 +99,15 @@ def write_first(path: Path, weights: Mapping[str, Any], frozen: Sequence[str] = 
 
 
 def weights_of(model: Any, has_noise: bool) -> tuple[Mapping[str, Any], list[str]]:
-    """The weights of a module of PyTorch, and the frozen ones. Only without noise do the statistics of a
-    frozen layer follow the data."""
+    """The weights of a module of PyTorch, and the frozen ones. The buffers of a layer without parameters
+    follow the data, unless there is noise."""
     if isinstance(model, Mapping) or not hasattr(model, "state_dict"):
         return model, []
     weights = model.state_dict()
     frozen = [name for name, one in model.named_parameters(remove_duplicate=False) if not one.requires_grad]
-    for prefix, layer in model.named_modules(remove_duplicate=False) if has_noise else ():
-        if not any(one.requires_grad for one in layer.parameters(recurse=False)):
+    for prefix, layer in model.named_modules(remove_duplicate=False):
+        trained = [one.requires_grad for one in layer.parameters(recurse=False)]
+        if (trained or has_noise) and not any(trained):
             frozen += [name for name, _ in layer.named_buffers(prefix, recurse=False)]
     return weights, [name for name in frozen if name in weights]
 

@@ -301,6 +301,8 @@ class Training:
         elif event.get("kind") == "round-started":
             self.__round = event["round"]
             log.info("round %d of %d begins", event["round"], event["rounds"])
+        elif event.get("kind") == "round-repeated":
+            log.warning("round %d begins again: %s", event["round"], printable(event["reason"]))
         elif event.get("kind") == "budget-spent":
             log.warning("the training ends after round %d, since its privacy budget is spent", event["round"])
         elif event.get("kind") == "changes-lost":

@@ -30,7 +30,6 @@ export const recordName = 'training.json'
 /** A training that runs writes its record at least so often. */
 export const heartbeatMs = 5_000
 const warningsMax = 5
-const resumedRounds = new WeakMap<TrainingRecord, number>()
 const silentMsMax = 4 * heartbeatMs
 
 export interface TrainingWorker {
@@ -240,16 +239,7 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       addResult(record, { round, updates, metrics: { accuracy }, bytes, endedMs: Date.now() })
       return true
     }
-    case 'resumed':
-      resumedRounds.set(record, event.round)
-      return false
     case 'model-measured': {
-      // The checkpoint reports its rounds again, without the figures of single workers.
-      const isKnown = record.results.some(({ round }) => round === event.round)
-      if (isKnown && event.round <= (resumedRounds.get(record) ?? -1)) {
-        record.results = record.results.filter(({ round }) => round <= resumedRounds.get(record)!)
-        return true
-      }
       const { round, updates, metrics, bytes, missing, loss, sites } = event
       const result = { round, updates, metrics, bytes, endedMs: Date.now() }
       addResult(record, {

@@ -21,6 +21,9 @@ import {
   requestCheck,
 } from './protocol.ts'
 
+const noSiteDetail =
+  'its agent is connected, but asks for no experiment; has it run "myelin site join"?'
+
 interface Presence {
   reports: readonly Report[]
   polls: number
@@ -169,6 +172,8 @@ export class ExperimentBoard {
     const report = reportOf(agent, experiment)
     const isHere =
       visit !== undefined && (visit.polls > 0 || clock.monotonicMs() - visit.lastMs < awayMs)
+    const isNoSite = visit === undefined && this.#host.fabric.isConnected(agent)
+    if (isNoSite) return { agent, state: 'away', detail: noSiteDetail }
     if (report === undefined || !isHere) return { agent, state: 'away' }
     const isTaken = (this.#holderOf(agent) ?? experiment) !== experiment
     if (report.state === 'ready' && isTaken) return { agent, state: 'busy' }

@@ -1,7 +1,7 @@
 // What a site reports to its owner: in its commands, on the dashboard and in the health of its agent.
 
 import { existsSync } from 'node:fs'
-import { describeError } from '@myelin/base'
+import { describeError, shellWord } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ProgramId } from './program.ts'
@@ -46,7 +46,10 @@ export async function statusOf(site: Site): Promise<SiteStatus> {
   if (!existsSync(terms.data)) problems.push(`the data folder ${terms.data} is missing`)
   const spent = await openAccount(host.home.store, terms).then(
     (account) => account.spent,
-    (error) => void problems.push(describeError(error)),
+    (error) =>
+      void problems.push(
+        describeError(error).replace('--home DIR', `--home ${shellWord(host.home.path ?? 'DIR')}`),
+      ),
   )
   return {
     isRunning: runner !== undefined,

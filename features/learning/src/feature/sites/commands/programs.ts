@@ -38,7 +38,7 @@ export const siteShow = defineCommand({
   examples: ['myelin site show train.py'],
   run: async ({ host, operands, options, output, signal }) => {
     await using agent = await openSite(host, options)
-    const one = await findProgram(agent, operands, signal)
+    const one = await findProgram(agent, operands, signal, 'waiting')
     const program = await agent.call('site-program', { name: one.name, digest: one.digest }, signal)
     output.result({ ...one, files: program.files }, () => [
       ...sourceLines(program),
@@ -125,9 +125,12 @@ async function findProgram(
   agent: SiteAgent,
   { name, digest = '' }: { readonly name: string; readonly digest?: string | undefined },
   signal: AbortSignal,
+  preferred?: ListedProgram['state'],
 ): Promise<ListedProgram> {
   const { programs } = await orTooOld(agent.call('site-status', {}, signal))
-  const [one, other] = programs.filter((one) => one.name === name && one.digest.startsWith(digest))
+  const all = programs.filter((one) => one.name === name && one.digest.startsWith(digest))
+  const best = all.filter(({ state }) => state === preferred)
+  const [one, other] = best.length > 0 ? best : all
   if (one !== undefined && other === undefined) return one
   const what = `${printable(name)}${digest && ' with this digest'}`
   const fault = one ? `several versions of ${what}; add the digest` : `no ${what}`
