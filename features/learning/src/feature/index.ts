@@ -16,7 +16,7 @@ const files: typeof trainingFiles = [
   'network.safetensors',
   'table.checkpoint',
   'report.json',
-  'site-figures.json',
+  'myelin-site-figures.json',
   'myelin-experiment.json',
 ]
 const workers: typeof workersFolder = 'own-workers'

@@ -21,6 +21,6 @@ export const trainingFiles = [
   'network.safetensors',
   'table.checkpoint',
   'report.json',
-  'site-figures.json',
+  'myelin-site-figures.json',
   experimentFile,
 ] as const

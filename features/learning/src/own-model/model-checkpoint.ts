@@ -14,7 +14,7 @@ import type { LastSum } from './narrow-sum.ts'
 /** Where the checkpoint lies in a store. */
 export const modelCheckpointPath = 'model.safetensors'
 
-const sitesPath = 'site-figures.json'
+const sitesPath = 'myelin-site-figures.json'
 const roundsKey = 'myelin.rounds'
 const workersKey = 'myelin.workers'
 const sumKey = 'myelin.last-sum'
