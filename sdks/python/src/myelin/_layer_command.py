@@ -10,23 +10,17 @@ import json
 import os
 import shlex
 import sys
-import threading
 from typing import Any, NoReturn, TextIO
 
+from ._agent_pipes import DOOR_SECONDS, open_reports, read_terms
 from .errors import MyelinError
 from .sync import Agent
 
-# An agent starts its stored stages before it opens its door.
-_DOOR_SECONDS = 60
 _PACKAGES = ("torch", "transformers")
 
 
 def main() -> NoReturn:
-    reports = os.fdopen(os.dup(1), "w", encoding="utf-8")
-    # What libraries print must not pass for a report.
-    os.dup2(2, 1)
-    terms = _read_terms()
-    threading.Thread(target=_end_with_input, daemon=True).start()
+    reports, terms = open_reports(), read_terms()
     try:
         _serve(terms, reports)
     except (ImportError, MyelinError, OSError, ValueError) as error:
@@ -37,21 +31,6 @@ def main() -> NoReturn:
     sys.stdout.flush()
     sys.stderr.flush()
     os._exit(1)
-
-
-def _read_terms() -> dict[str, Any]:
-    line = b""
-    while not line.endswith(b"\n"):
-        line += os.read(0, 1 << 16) or os._exit(0)
-    terms: dict[str, Any] = json.loads(line)
-    return terms
-
-
-def _end_with_input() -> None:
-    """The agent holds the other end, which the system closes even if the agent is killed."""
-    while os.read(0, 1 << 16):
-        pass
-    os._exit(0)
 
 
 def _serve(terms: dict[str, Any], reports: TextIO) -> None:
@@ -69,7 +48,7 @@ def _serve(terms: dict[str, Any], reports: TextIO) -> None:
     if "memoryBytesMax" in terms:
         options["memory_bytes_max"] = terms["memoryBytesMax"]
     # Without a door, this is a trial before the stage is stored, in an agent that no peer can reach.
-    agent = Agent(socket=terms["door"], wait=_DOOR_SECONDS) if "door" in terms else Agent()
+    agent = Agent(socket=terms["door"], wait=DOOR_SECONDS) if "door" in terms else Agent()
     stage = serve_layers(agent.start(), terms["model"], **options)
     _report(reports, {"serving": stage.describe()})
     agent.serve_forever()

@@ -16,8 +16,9 @@ import threading
 import traceback
 from pathlib import Path
 from types import ModuleType
-from typing import Any, NoReturn, TextIO
+from typing import Any, NoReturn
 
+from ._agent_pipes import DOOR_SECONDS, open_reports, read_terms
 from ._guard import Guard
 from ._guard_process import GuardError, GuardProcess
 from ._swarm_loop import serve
@@ -27,16 +28,13 @@ from .errors import AgentGone, MyelinError
 
 log = logging.getLogger("myelin")
 
-_DOOR_SECONDS = 60
 _PATIENCE_SECONDS = 3600
 
 
 class _Reporter:
     def __init__(self) -> None:
-        self._file: TextIO = os.fdopen(os.dup(1), "w", encoding="utf-8")
+        self._file = open_reports()
         self._once = threading.Lock()
-        # What the program prints must not pass for a report.
-        os.dup2(2, 1)
 
     def end(self, outcome: str, detail: str | None = None) -> NoReturn:
         self._once.acquire()
@@ -53,26 +51,10 @@ class _Reporter:
 
 def main() -> NoReturn:
     reporter = _Reporter()
-    terms = _read_terms()
-    threading.Thread(target=_end_with_input, args=[os.dup(0)], daemon=True).start()
+    terms = read_terms()
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
     asyncio.run(_run(terms, reporter))
-
-
-def _read_terms() -> dict[str, Any]:
-    line = b""
-    while not line.endswith(b"\n"):
-        line += os.read(0, 1 << 16) or os._exit(0)
-    terms: dict[str, Any] = json.loads(line)
-    return terms
-
-
-def _end_with_input(descriptor: int) -> None:
-    """The agent holds the other end, which the system closes even if the agent is killed."""
-    while os.read(descriptor, 1 << 16):
-        pass
-    os._exit(0)
 
 
 async def _run(terms: dict[str, Any], reporter: _Reporter) -> NoReturn:
@@ -81,7 +63,7 @@ async def _run(terms: dict[str, Any], reporter: _Reporter) -> NoReturn:
         program = _load(terms, reporter)
         train, evaluate = program.train, getattr(program, "evaluate", None)
         coordinator = terms["coordinator"]
-        agent = await Agent(terms["home"], attach=True, wait=_DOOR_SECONDS, only_peers=[coordinator])
+        agent = await Agent(terms["home"], attach=True, wait=DOOR_SECONDS, only_peers=[coordinator])
         await serve(Worker(agent, coordinator, train, evaluate, False, guard), log.info, _PATIENCE_SECONDS)
     except AgentGone:
         reporter.end("crashed", "the program has lost its agent")
