@@ -3,7 +3,7 @@
 // command that can fetch a package named myelin from a registry, a package without a README, a link
 // to a file or heading that is not there, words that hide who acts, an error code or a number of
 // the protocol that its reference lacks, a table of settings, controls or figures that is out of
-// date, a threat without a test, or a cited test that is not there.
+// date, a threat without a test, a cited test that is not there, or a changelog that is too long.
 // The samples and command lines of the pages have tests: apps/cli/test/samples.e2e.test.ts.
 //
 //   node scripts/check-docs.ts            checks
@@ -15,6 +15,7 @@ import { dirname, join, resolve } from 'node:path'
 import { tools } from '../lab/tools.ts'
 import { checkOrigins } from './docs/bench-origins.ts'
 import { checkBenchTables } from './docs/bench-pages.ts'
+import { changelogFaults } from './docs/changelog.ts'
 import { checkCommentCitations } from './docs/comment-citations.ts'
 import { differenceTables } from './docs/difference-tables.ts'
 import { headingsOf } from './docs/headings.ts'
@@ -77,6 +78,7 @@ const faults = [
   ...checkCitations(),
   ...checkWording(pages.filter((page) => page !== 'CHANGELOG.md')),
   ...checkThreats(),
+  ...changelogFaults(readFileSync('CHANGELOG.md', 'utf8')),
 ]
 for (const fault of faults) console.error(`docs: ${fault}`)
 if (faults.length > 0) process.exit(1)
