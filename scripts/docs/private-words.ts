@@ -14,19 +14,22 @@ const words: readonly (readonly [RegExp, string])[] = [
   [/^mend(?:s|ed|ing)?$/, 'fix or hint'],
   [/^judg(?:e[sd]?|ing|ements?)$/, 'verify or authorize'],
   [/^(?:heard|told)$/, 'received or sent'],
-  [/^(?:books?|shel(?:f|ves)|desks?)$/, 'registry, store or service'],
+  [/^(?:books?|shel(?:f|ve[sd])|desks?)$/, 'registry, store or service'],
   [/^lineages?$/, 'cluster id'],
-  [/^wish(?:es)?$/, 'proposal'],
+  [/^wish(?:e[sd]|ing)?$/, 'proposal'],
   [/^liars?$/, 'faulty replica'],
   [/^thrift$/, 'TransferDetector'],
 ]
 
 const phrases: readonly (readonly [RegExp, string])[] = [
-  [/\bsessions? rests?\b|\bresting sessions?\b/gi, 'hibernate'],
+  [
+    /\bsessions? (?:that |which |is |are |has |have )?rest(?:s|ed|ing)?\b|\bresting sessions?\b/gi,
+    'hibernate',
+  ],
   [/\b(?:class|interface|type|new) Turns\b/g, 'LoadBalancer'],
   [/\bunder way\b/gi, 'in flight or in progress'],
   [/\bprograms of others\b/gi, 'third-party tools'],
-  [/\bconnections? (?:breaks?|broke)\b/gi, 'disconnect'],
+  [/\bconnections? (?:that |which |has |have )?(?:breaks?|broken?)\b/gi, 'disconnect'],
 ]
 
 const plainEnglish = /\b(?:in|into|takes?|took|taken|taking|first|decimal|its|their) places?\b/gi

@@ -17,6 +17,16 @@ test('each entry of the table in CONTRIBUTING.md is refused in a new line', () =
     assert.equal(found(`+class ${entry.replaceAll('`', '')} {`).length, 1, entry)
 })
 
+test('other forms of an entry are refused too', () => {
+  for (const text of [
+    'sessions that rest',
+    'session is resting',
+    'connection has broken',
+    'wished',
+  ])
+    assert.deepEqual(found(`+The ${text}.`), [text])
+})
+
 test('a new name is refused for any of its parts, and a name that exists may be used', () => {
   assert.deepEqual(found('+const mailDesk = new MAIL_SHELF(x.wishList)'), [
     'mailDesk',
