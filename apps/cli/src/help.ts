@@ -21,6 +21,9 @@ const heading = [
   '',
   'Usage: myelin COMMAND [options]',
 ]
+const furtherTasks =
+  'For jobs and workflows, see "myelin help job" and "myelin help work". There is also help for "dashboard", ' +
+  '"service" and, for tool servers, "mcp". The manual, docs/README.md in the package, covers contracts and traces too.'
 const footing = 'Run "myelin help COMMAND" for one command or group. All commands take --json.'
 
 /** The help page of one command, wrapped to the width of the terminal if `columns` is given. */
@@ -68,6 +71,8 @@ export async function shortList(columns = listColumnsMax): Promise<string[]> {
   return [
     ...heading,
     ...(await sectionsOf(first, ({ title }) => title, columns)),
+    '',
+    ...wrapText(furtherTasks, columns),
     '',
     ...wrapText('Run "myelin help --all" for the other commands, also experimental ones.', columns),
     ...wrapText(footing, columns),

@@ -27,6 +27,15 @@ test('help fits 30 lines of 80 columns, and shows a dozen stable commands in sec
   assert.ok(lines.some((line) => line.includes('myelin help --all')))
 })
 
+test('help leads to jobs, the dashboard, tool servers, services, contracts and traces', async () => {
+  const text = (await myelin('help')).text.replaceAll('\n', ' ')
+  for (const word of ['job', 'work', 'dashboard', 'service', 'mcp']) {
+    assert.ok(text.includes(`${word}"`), word)
+    assert.equal((await myelin(`help ${word}`)).code, 0, word)
+  }
+  assert.match(text, /docs\/README\.md .* contracts and traces/)
+})
+
 test('help --all names every command below its stability, within 80 columns', async () => {
   const { text } = await myelin('help --all')
   for (const line of text.split('\n')) assert.ok(line.length <= 80, line)
