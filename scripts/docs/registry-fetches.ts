@@ -1,5 +1,6 @@
 // Finds commands that can fetch a package named `myelin` from a registry. The project holds that name at none of them, so such a
-// command would install or run the code of a stranger. It finds command lines, and the lists of words in JSON, TOML, YAML and code.
+// command would install or run the code of a stranger. It finds command lines, the lists of words in JSON, TOML, YAML and code,
+// imports by address, and container images.
 
 /** What stands between two words: spaces, or the punctuation of a list, with the key `args` and the dashes of YAML. */
 const gap = String.raw`(?:[\s"',:=[\]\\]|\bargs\b|(?<=\s)-(?=\s))+`
@@ -13,6 +14,19 @@ const installers = [
   '(?:npm|pnpm|bun|yarn(?: global)?)(?: -[\\w-]+)* (?:install|i|add|update|upgrade|up)',
   '(?:pip[\\d.]*|pipx|uv tool) (?:install|download|upgrade|inject)',
   '(?:uv|poetry|pdm|pipenv|conda|mamba|micromamba|cargo) (?:add|install)|uv run --with',
+]
+
+/** Other ways to name the package in a registry, each with what to do instead. */
+const references: readonly (readonly [RegExp, string])[] = [
+  [
+    /\b(?:npm:|jsr:@?|(?:unpkg\.com|esm\.sh|esm\.run|jsdelivr\.net\/npm)\/@?)myelin(?![\w-])/g,
+    'name a file',
+  ],
+  [/^(?:[ -]*image:|FROM) ["']?myelin(?![\w/-])/gm, 'write localhost/myelin'],
+  [
+    /\b(?:docker|podman) (?:run|create|pull)\b.*?(?<!--name|--entrypoint|localhost\/\S+) myelin(?![\w/-]|:\/)/g,
+    'write localhost/myelin',
+  ],
 ]
 
 /** With a version, extras or a scope, but not as a part of a path or of a longer name. */
@@ -37,6 +51,9 @@ export function* registryFetches(text: string): Generator<string> {
     if (canFetch(wordsOf(rest)))
       yield `line ${lineAt(text, index)}: "${start}" can fetch myelin from a registry; name a file or a folder`
   }
+  for (const [reference, hint] of references)
+    for (const { 0: found, index } of text.matchAll(reference))
+      yield `line ${lineAt(text, index)}: "${found.trim()}" can fetch myelin from a registry; ${hint}`
 }
 
 function anyOf(commands: readonly string[]): RegExp {

@@ -30,6 +30,11 @@ test('a command that can fetch the package from a registry is refused', () => {
     'pip3 install NAME==0.3.0',
     'uv add NAME',
     'cargo add NAME',
+    'deno run npm:NAME',
+    "import 'https://esm.sh/NAME/browser'",
+    'agent:\n  image: NAME:0.4.0\n  command: [up]',
+    'FROM NAME',
+    'docker run --rm NAME:0.4.0 up',
     '{ "command": "npx", "args": ["NAME", "mcp"] }',
     '{\n  "command": "npx",\n  "args": [\n    "-y",\n    "NAME"\n  ]\n}',
     'command = "uvx"\nargs = ["NAME"]',
@@ -51,6 +56,9 @@ test('a command that takes the package from the machine is accepted', () => {
     'pip install NAME-0.3.0-py3-none-any.whl torch\nNAME up',
     'After `pip install torch`, run `NAME up`.',
     'cargo add NAME --path ../NAME/sdks/rust',
+    'agent:\n  image: localhost/NAME:0.4.0',
+    'docker run localhost/NAME:0.4.0 NAME up',
+    'docker run --name NAME --volume NAME:/data node',
   ])
     assert.deepEqual(faultsOf(text), [], text)
 })

@@ -70,9 +70,9 @@ test('the examples name the image of this version', () => {
   const { version } = JSON.parse(readFileSync(join(deploy, '../package.json'), 'utf8'))
   const files = ['Dockerfile', 'compose.yaml', ...globSync('kubernetes/*.yaml', { cwd: deploy })]
   const named = files.flatMap((file) => [
-    ...readFileSync(join(deploy, file), 'utf8').matchAll(/(?:image:|--tag) (myelin\S*)/g),
+    ...readFileSync(join(deploy, file), 'utf8').matchAll(/(?:image:|--tag) (\S*myelin\S*)/g),
   ])
-  assert.deepEqual([...new Set(named.map(([, image]) => image))], [`myelin:${version}`])
+  assert.deepEqual([...new Set(named.map(([, image]) => image))], [`localhost/myelin:${version}`])
 })
 
 test('the first start makes its own PINs, which nobody else can read', {

@@ -28,7 +28,7 @@ if (!values.docker)
   refuseFor(rootFault({ buildah: 'buildah', podman: 'podman runc netavark aardvark-dns' }))
 
 using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-containers-'))
-const [clone, image] = [join(folder.path, 'clone'), `myelin:${ownVersion()}`]
+const [clone, image] = [join(folder.path, 'clone'), `localhost/myelin:${ownVersion()}`]
 mkdirSync(clone)
 // What an earlier build has left in the checkout must not disturb this one, so it is copied too.
 shellOf([], { cwd: resolve(import.meta.dirname, '../../..') })(

@@ -85,7 +85,8 @@ export class Podman {
   build(image: string, context: string, file: string): void {
     const ignored = `${file}.dockerignore`
     const ignore = existsSync(join(context, ignored)) ? `--ignorefile ${ignored}` : ''
-    const tag = `docker.io/${image.includes('/') ? '' : 'library/'}${image}`
+    const registry = image.includes('/') ? 'docker.io/' : 'docker.io/library/'
+    const tag = image.startsWith('localhost/') ? image : `${registry}${image}`
     this.#buildah(
       `cd '${context}'; buildah build --isolation chroot --pull-never --format docker ${ignore} --file ${file} --tag ${tag} .`,
     )
