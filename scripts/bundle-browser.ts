@@ -44,8 +44,8 @@ export function pageInput(input: Readonly<Record<string, string>>): InputOptions
     external: /^node:/,
     treeshake: {
       moduleSideEffects: [{ external: true, sideEffects: false }],
-      // The rules for the options of a call go when the call does.
-      manualPureFunctions: ['guarantee', 'is'],
+      // The rules for the options of a call go when the call does. Constant limits need no check in a page.
+      manualPureFunctions: ['guarantee', 'is', 'assertLimits'],
     },
   }
 }

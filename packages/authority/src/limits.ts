@@ -1,6 +1,6 @@
 // The limits of the authority.
 
-import { assert } from '@myelin/base'
+import { assertLimits } from '@myelin/base'
 
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
@@ -144,13 +144,13 @@ export const feedsMax = 64
 /** The longest answer of an authority that a client reads. */
 export const answerBytesMax = 64 * 1_048_576
 
-assert(spreadMsMax <= waitMsMax / 2, 'a client is back within a minute of a short outage')
-assert(activatePart < preparePart, 'an issuer is created before it signs')
-assert(
+assertLimits(spreadMsMax <= waitMsMax / 2, 'a client is back within a minute of a short outage')
+assertLimits(activatePart < preparePart, 'an issuer is created before it signs')
+assertLimits(
   tokenLifetimeMs <= tokenLifetimeMsMax,
   'the default lifetime of a token does not exceed the maximum',
 )
-assert(
+assertLimits(
   waitersPerAddressMax <= waitersMax,
   'one address cannot have more waiting requests than all together',
 )

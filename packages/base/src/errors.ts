@@ -56,6 +56,11 @@ export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new BaseError('BASE_ASSERTION', message, { kind: 'fatal' })
 }
 
+/** Asserts how constant limits relate. The tests run it, so bundles for pages leave the call out. */
+export function assertLimits(condition: boolean, message: string): void {
+  assert(condition, message)
+}
+
 /**
  * Describes an error in one line for people and logs: `CODE: message` for an error of Myelin, and
  * the message of any other error.

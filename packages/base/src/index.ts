@@ -34,6 +34,7 @@ export { type DeadlineOptions, sleep, stoppable, withDeadline } from './deadline
 export { atEndOfTurn } from './end-of-turn.ts'
 export {
   assert,
+  assertLimits,
   BaseError,
   type BaseErrorCode,
   describeError,

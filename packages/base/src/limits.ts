@@ -1,6 +1,6 @@
 // Limits that more than one package needs. Each package has its own limits in its own limits.ts.
 
-import { assert } from './errors.ts'
+import { assertLimits } from './errors.ts'
 
 /** The number of bytes in a KiB. */
 export const kib = 1024
@@ -24,7 +24,7 @@ export const metricSeriesMax = 1000
  */
 export const jsonDepthMax = 256
 
-assert(recordBytesMax <= packetPayloadBytesMax, 'a record must fit a packet')
+assertLimits(recordBytesMax <= packetPayloadBytesMax, 'a record must fit a packet')
 
 /** Characters of a mistyped name that are compared with the known ones. */
 export const comparedLengthMax = 60

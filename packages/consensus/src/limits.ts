@@ -1,6 +1,6 @@
 // The limits of this package.
 
-import { assert, kib, mib } from '@myelin/base'
+import { assertLimits, kib, mib } from '@myelin/base'
 
 /** Nodes of a cluster, with learners. */
 export const nodesMax = 1024
@@ -126,17 +126,17 @@ export const termBytesMin = 2 * kib
 /** Locks and votes whose end a member reports in one command. */
 export const endsReportedMax = 4096
 
-assert(termsSkipped < termStepMax, 'the others must accept the term of a restored replica')
-assert(storeTimeMsMax + 2 * termMsMax < 2 ** 53, 'the end of a lock must be an exact number')
-assert(
+assertLimits(termsSkipped < termStepMax, 'the others must accept the term of a restored replica')
+assertLimits(storeTimeMsMax + 2 * termMsMax < 2 ** 53, 'the end of a lock must be an exact number')
+assertLimits(
   valuesBytesMax + 4 * 2 * memberBytesMax < snapshotBytesMax,
   'four members that take all their room must leave a snapshot that can be read',
 )
-assert(
+assertLimits(
   raftValuesBytesMax + 2 * raftDecisionsBytesMax < 2 * snapshotBytesMax,
   'a full cluster of Raft, with as much again as its decisions under way, must fit into a stream',
 )
-assert(3 * storeNameLengthMax < resultBytesMax, 'a result must have room for an owner')
+assertLimits(3 * storeNameLengthMax < resultBytesMax, 'a result must have room for an owner')
 
 /** More entries than a cluster can have made that a survivor or a backup lacks. */
 export const revisionsSkipped = 2 ** 36

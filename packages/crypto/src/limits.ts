@@ -1,6 +1,6 @@
 // The sizes of the algorithms and the limits of this package, with the standards that define them.
 
-import { assert, mib } from '@myelin/base'
+import { assertLimits, mib } from '@myelin/base'
 
 /** RFC 8439 §2.8, NIST SP 800-38D §5.2.1.2: the only tag length in use. */
 export const aeadTagBytes = 16
@@ -64,7 +64,7 @@ export const noisePskBytes = 32
 /** Higher counters are not exact as doubles. The specification ends at 2^64 - 2. */
 export const noiseNonceMax = Number.MAX_SAFE_INTEGER - 1
 
-assert(
+assertLimits(
   x25519Bytes + mlKem768PublicBytes + 2 * aeadTagBytes < noiseMessageBytesMax,
   'a hybrid handshake message must fit a Noise message',
 )

@@ -1,6 +1,6 @@
 // The limits of this package. Names end in their unit.
 
-import { assert, mib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, mib, packetPayloadBytesMax } from '@myelin/base'
 
 /**
  * Head start of an address before the next one of the same peer is dialled too (RFC 8305 §5), in
@@ -65,7 +65,7 @@ export const workerMetadataBytesMax = 4096
 /** How long a handler may yield values before the event loop gets a turn, in ms. */
 export const generatorTurnMsMax = 10
 
-assert(
+assertLimits(
   greetingsReservedPerSecond < greetingsPerSecondMax,
   'the reserved rate is a part of the whole',
 )
@@ -183,10 +183,10 @@ export const peerSilenceMs = 1000
 export const keeperPatienceMs = 5000
 export const keeperSlowMs = 60_000
 
-assert(poolSessionsMin <= poolSessionsMax, 'the idle sessions fit the pool')
-assert(outboxBytesMax > packetPayloadBytesMax, 'an outbox holds the largest message')
-assert(subscriptionsMax * (topicBytesMax + 1) < mib, 'all subscriptions fit one message')
-assert(
+assertLimits(poolSessionsMin <= poolSessionsMax, 'the idle sessions fit the pool')
+assertLimits(outboxBytesMax > packetPayloadBytesMax, 'an outbox holds the largest message')
+assertLimits(subscriptionsMax * (topicBytesMax + 1) < mib, 'all subscriptions fit one message')
+assertLimits(
   deliveryMemoryMs > deliveryTtlMsMax + poolIdleMs,
   'a number is remembered longer than its message is tried',
 )

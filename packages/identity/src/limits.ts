@@ -1,6 +1,6 @@
 // The limits of this package.
 
-import { assert } from '@myelin/base'
+import { assertLimits } from '@myelin/base'
 
 /** Addresses in one peer record. */
 export const recordAddressesMax = 16
@@ -127,12 +127,12 @@ export const revocationListsPendingMax = 32
 /** Public keys that are kept ready for use, with up to 10 KB each. */
 export const publicKeysMax = 2048
 
-assert(
+assertLimits(
   recordAddressesMax * (addressBytesMax + 2) + recordKeysMax * (recordKeyBytesMax + 3) + 512 <=
     recordBytesMax,
   'a full peer record fits the maximum size',
 )
-assert(
+assertLimits(
   Math.ceil(mailKeyRetentionMs / mailKeyPeriodMs) + 1 <= mailKeysMax,
   'no mail key is deleted too early',
 )

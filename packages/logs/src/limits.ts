@@ -1,6 +1,6 @@
 // Limits for one log line. Fields may contain data from a peer, so no field can make a line endless.
 
-import { assert, kib } from '@myelin/base'
+import { assertLimits, kib } from '@myelin/base'
 
 /** Characters of a text that are written. The rest is counted. */
 export const logTextLengthMax = 4 * kib
@@ -23,4 +23,4 @@ export const logBytesShownMax = 32
 /** Errors that are followed along `cause`. */
 export const logCausesMax = 5
 
-assert(logEntriesMax < logValuesMax, 'one full array must fit an event')
+assertLimits(logEntriesMax < logValuesMax, 'one full array must fit an event')

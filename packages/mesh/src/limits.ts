@@ -1,6 +1,6 @@
 // The limits of discovery.
 
-import { assert } from '@myelin/base'
+import { assertLimits } from '@myelin/base'
 
 /** Agents that one agent knows through discovery. */
 export const foundAgentsMax = 4096
@@ -46,4 +46,4 @@ export const mdnsDirectAnswersPerSecond = 5
 /** Interfaces on which an agent announces itself. */
 export const mdnsLinksMax = 16
 
-assert(mdnsTtlSeconds * 1000 >= 3 * mdnsAnnounceMs, 'two announcements in a row may be lost')
+assertLimits(mdnsTtlSeconds * 1000 >= 3 * mdnsAnnounceMs, 'two announcements in a row may be lost')

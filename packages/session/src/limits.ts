@@ -1,6 +1,6 @@
 // The limits of a session, in bytes, counts and milliseconds, and the relations between them.
 
-import { assert, kib, mib, packetPayloadBytesMax, recordBytesMax } from '@myelin/base'
+import { assertLimits, kib, mib, packetPayloadBytesMax, recordBytesMax } from '@myelin/base'
 
 /** Largest size of the frames in one record, before compression and encryption. */
 export { recordBytesMax }
@@ -269,32 +269,38 @@ export const endedLingeringMax = 256
 /** Bytes that are read and dropped after a connection was given up, before it is cut. */
 export const droppedBytesMax = 256 * kib
 
-assert(
+assertLimits(
   Number.isInteger(Math.log2(replayWindowCounters)),
   'a counter is reduced to a position in the ring',
 )
-assert(
+assertLimits(
   earlyBytesMax + typeNameBytesMax + 256 <= helloBytesMax,
   'a first message holds early data, its type, and the hello with ticket, key and tag',
 )
-assert(
+assertLimits(
   4 * acknowledgeBytes <= unacknowledgedBytesMax,
   'acknowledgements come long before the bound',
 )
-assert(replayWindowCounters % 32 === 0, 'the ring consists of whole words')
-assert(datagramEpochsAheadMax < 128, 'one byte distinguishes later epochs from earlier ones')
-assert(datagramsPerKeyMax <= 2 ** 23, 'keys of datagrams are updated before the AEAD bound')
-assert(datagramSendersDefault <= datagramSendersMax, 'the default must be allowed')
-assert(dataWindowBytesMin >= 4 * recordBytesMax, 'the window must hold some records')
-assert(dataWindowBytesMin <= dataWindowBytes, 'a window starts below its maximum')
-assert(streamWindowBytes <= dataWindowBytesMin, 'one stream cannot use more than the session')
-assert(
+assertLimits(replayWindowCounters % 32 === 0, 'the ring consists of whole words')
+assertLimits(datagramEpochsAheadMax < 128, 'one byte distinguishes later epochs from earlier ones')
+assertLimits(datagramsPerKeyMax <= 2 ** 23, 'keys of datagrams are updated before the AEAD bound')
+assertLimits(datagramSendersDefault <= datagramSendersMax, 'the default must be allowed')
+assertLimits(dataWindowBytesMin >= 4 * recordBytesMax, 'the window must hold some records')
+assertLimits(dataWindowBytesMin <= dataWindowBytes, 'a window starts below its maximum')
+assertLimits(streamWindowBytes <= dataWindowBytesMin, 'one stream cannot use more than the session')
+assertLimits(
   firstPingMs * 2 ** firstPings < quietMs && quietMs <= restDelayMs,
   'a quiet session rests when asked first',
 )
-assert(rekeyBytes / recordBytesMax < 2 ** 24, 'keys rotate before the AEAD bound')
-assert(sendHighWaterBytes < sendQueueBytesMax, 'a sender is told to wait before it is refused')
-assert(bandwidthWaitMsMin < bandwidthBurstMs, 'no bandwidth is lost while sessions wait for it')
+assertLimits(rekeyBytes / recordBytesMax < 2 ** 24, 'keys rotate before the AEAD bound')
+assertLimits(
+  sendHighWaterBytes < sendQueueBytesMax,
+  'a sender is told to wait before it is refused',
+)
+assertLimits(
+  bandwidthWaitMsMin < bandwidthBurstMs,
+  'no bandwidth is lost while sessions wait for it',
+)
 
 /** Largest binding of a post-quantum key, in bytes. One of ML-DSA-87 has 8,501. */
 export const bindingBytesMax = 8_704

@@ -1,6 +1,6 @@
 // The limits of databases and of syncing their logs.
 
-import { assert, kib } from '@myelin/base'
+import { assertLimits, kib } from '@myelin/base'
 
 /** How long another process may delay the opening of a database or a change, in ms. */
 export const databaseBusyMs = 5000
@@ -34,5 +34,5 @@ export const logReusedBytesMin = 2048 * kib
 /** After this time, in ms, the clock of a file system has moved on, so a change gets another time. */
 export const folderQuietMs = 100
 
-assert(syncFastMs < syncStallMs, 'a stall is not fast')
-assert(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')
+assertLimits(syncFastMs < syncStallMs, 'a stall is not fast')
+assertLimits(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')

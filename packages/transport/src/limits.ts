@@ -1,6 +1,6 @@
 // The limits of this package, with their units and relations.
 
-import { assert, kib, mib } from '@myelin/base'
+import { assertLimits, kib, mib } from '@myelin/base'
 
 /** The longest text that is examined as an address, in characters. */
 export const addressCharsMax = 1_024
@@ -291,30 +291,36 @@ export const quicQuestionMs = 20
 export const quicFarewellMs = 3_000
 export const quicFarewellsMax = 1_024
 
-assert(memoryLowWaterBytes < memoryHighWaterBytes, 'a stream drains below its high-water mark')
-assert(connectionsDefault <= connectionsMax, 'the default must be allowed')
-assert(udpDatagramBytesDefault <= datagramBytesMax, 'the default must be allowed')
-assert(udpSendQueueBytesDefault <= udpSendQueueBytesMax, 'the default must be allowed')
-assert(datagramBytesMax <= udpSendQueueBytesDefault, 'the largest datagram fits an empty queue')
-assert(backlogDefault <= backlogMax, 'the default must be allowed')
-assert(
+assertLimits(
+  memoryLowWaterBytes < memoryHighWaterBytes,
+  'a stream drains below its high-water mark',
+)
+assertLimits(connectionsDefault <= connectionsMax, 'the default must be allowed')
+assertLimits(udpDatagramBytesDefault <= datagramBytesMax, 'the default must be allowed')
+assertLimits(udpSendQueueBytesDefault <= udpSendQueueBytesMax, 'the default must be allowed')
+assertLimits(
+  datagramBytesMax <= udpSendQueueBytesDefault,
+  'the largest datagram fits an empty queue',
+)
+assertLimits(backlogDefault <= backlogMax, 'the default must be allowed')
+assertLimits(
   shmChunkBytesMax <= socketHighWaterBytes,
   'a chunk is smaller than the queue behind a full ring',
 )
-assert(shmSpinUsDefault <= shmSpinUsMax, 'the default must be allowed')
-assert(shmPollUsDefault <= shmPollUsMax, 'the default must be allowed')
-assert(shmRingBytesMin <= shmRingBytesDefault, 'the default must be allowed')
-assert(shmRingBytesDefault <= shmRingBytesMax, 'the default must be allowed')
-assert(handshakesPendingDefault <= handshakesPendingMax, 'the default must be allowed')
-assert(handshakeTimeoutMsDefault <= handshakeTimeoutMsMax, 'the default must be allowed')
-assert(ticketsDefault <= ticketsMax, 'the default must be allowed')
-assert(
+assertLimits(shmSpinUsDefault <= shmSpinUsMax, 'the default must be allowed')
+assertLimits(shmPollUsDefault <= shmPollUsMax, 'the default must be allowed')
+assertLimits(shmRingBytesMin <= shmRingBytesDefault, 'the default must be allowed')
+assertLimits(shmRingBytesDefault <= shmRingBytesMax, 'the default must be allowed')
+assertLimits(handshakesPendingDefault <= handshakesPendingMax, 'the default must be allowed')
+assertLimits(handshakeTimeoutMsDefault <= handshakeTimeoutMsMax, 'the default must be allowed')
+assertLimits(ticketsDefault <= ticketsMax, 'the default must be allowed')
+assertLimits(
   webSocketSentBytesMax <= webSocketMessageBytesMax,
   'a peer accepts the messages that are sent',
 )
-assert(
+assertLimits(
   quicKeepAliveMsDefault < quicIdleTimeoutMsDefault,
   'an idle connection is kept alive in time',
 )
-assert(lanesDefault <= lanesMax, 'the default must be allowed')
-assert(quicWindowBytesDefault <= quicWindowBytesMax, 'the default must be allowed')
+assertLimits(lanesDefault <= lanesMax, 'the default must be allowed')
+assertLimits(quicWindowBytesDefault <= quicWindowBytesMax, 'the default must be allowed')

@@ -1,6 +1,6 @@
 // The limits of this package for everything whose size a peer can choose, with units and relations.
 
-import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 
 /** Magic 4, version 1, flags 1, length 4. */
 export const packetHeaderBytes = 10
@@ -94,16 +94,16 @@ export const cborDepthMax = 32
 /** Items of one CBOR array or map, whatever its head claims. */
 export const cborItemsMax = 65_536
 
-assert(
+assertLimits(
   probeRuns * probeRunBytes <= compressionThresholdBytesDefault,
   'the sample fits the smallest payload',
 )
-assert(
+assertLimits(
   decompressedBytesMaxDefault <= packetPayloadBytesMax,
   'a packet can carry the largest decompressed payload',
 )
-assert(
+assertLimits(
   msgpackArrayLengthMaxDefault <= msgpackItemsMaxDefault,
   'one array does not exceed the number of items',
 )
-assert(messageTypeIdMax < 2 ** 16, 'a message type id fits the u16 of a frame')
+assertLimits(messageTypeIdMax < 2 ** 16, 'a message type id fits the u16 of a frame')

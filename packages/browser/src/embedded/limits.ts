@@ -1,6 +1,6 @@
 // The bounds of the home of an app, all of which is in memory.
 
-import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 import type { HomePart } from '../home/records.ts'
 
 /** The bytes of records at which each part takes nothing more, so that none can crowd out another. */
@@ -28,14 +28,14 @@ export const commitAgainMs = 1000
 export const rewriteAgainMs = 60_000
 
 const { inboxBytesMax, outboxBytesMax } = mailBounds
-assert(inboxBytesMax / 2 >= packetPayloadBytesMax, 'the share of a sender must hold any mail')
-assert(deadLetterBytesMax >= packetPayloadBytesMax, 'any mail can be a dead letter')
-assert(
+assertLimits(inboxBytesMax / 2 >= packetPayloadBytesMax, 'the share of a sender must hold any mail')
+assertLimits(deadLetterBytesMax >= packetPayloadBytesMax, 'any mail can be a dead letter')
+assertLimits(
   inboxBytesMax + outboxBytesMax + deadLetterBytesMax < homeShares.mail,
   'one peer must leave room',
 )
 // Frames that are being handled enter the groups together, and may be all of the unread mail.
-assert(
+assertLimits(
   homeShares.mail + homeShares.groups + inboxBytesMax + homeShares.vaults <= 512 * mib,
   'a file of twice the size of the records has to be read at once',
 )

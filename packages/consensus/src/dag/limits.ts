@@ -1,6 +1,6 @@
 // The limits of the DAG.
 
-import { assert, kib, mib } from '@myelin/base'
+import { assertLimits, kib, mib } from '@myelin/base'
 import { snapshotBytesMax } from '../limits.ts'
 
 /** Bytes of the value of one vertex. */
@@ -36,9 +36,9 @@ export const followedRoundMax: number = 2 ** 48
 /** Vertices and certificates that one member gets for its questions in a tick. */
 export const answersPerTickMax = 512
 
-assert(answersPerTickMax >= 2 * newsMax, 'a member that lags behind must get on')
+assertLimits(answersPerTickMax >= 2 * newsMax, 'a member that lags behind must get on')
 
-assert(
+assertLimits(
   certificatesBytesMax < snapshotBytesMax,
   'all certificates must fit into a snapshot, with the votes that are under way',
 )

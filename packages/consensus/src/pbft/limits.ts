@@ -1,6 +1,6 @@
 // The limits of PBFT.
 
-import { assert, kib } from '@myelin/base'
+import { assertLimits, kib } from '@myelin/base'
 import { resultBytesMax } from '../limits.ts'
 import type { PbftMessage } from './messages.ts'
 
@@ -67,17 +67,17 @@ export const heardTicks = 70
 /** Doublings of the time for members that are asked for the state in vain. */
 export const transferDoublingsMax = 6
 
-assert(
+assertLimits(
   requestsOpenMax < requestsPerClientMax,
   'a request under way must not be too old to take effect',
 )
 
-assert(
+assertLimits(
   resultBytesMax / bundledMax >= 128,
   'the results of a bundle must have room for those of the coordination store',
 )
 
-assert(
+assertLimits(
   requestsPerClientMax * resultBytesMax <= 4096 * kib,
   'the results of one client must stay small beside a snapshot',
 )

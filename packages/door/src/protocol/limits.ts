@@ -1,6 +1,6 @@
 // Limits of the door. docs/reference/sdk-protocol.md tells programs the values that they have to keep.
 
-import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 
 /** The version of the protocol. */
 export const doorVersion = 1
@@ -73,7 +73,7 @@ export const doorNameCharactersMax = 1024
 /** Peers that are remembered for one program, so that their ids are not checked again. */
 export const doorTargetsMax = 1024
 
-assert(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stream')
+assertLimits(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stream')
 
 /** How long a stream waits for a refusal from a peer that confirms none, in ms. */
 export const doorRefusalMs = 250

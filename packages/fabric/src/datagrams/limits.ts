@@ -1,6 +1,6 @@
 // The limits of datagram channels and multicast groups.
 
-import { assert, mib } from '@myelin/base'
+import { assertLimits, mib } from '@myelin/base'
 
 /**
  * UDP payload in bytes: the default, the minimum and the maximum (RFC 9000 §14.1, RFC 768 over
@@ -62,11 +62,11 @@ export const rekeyWaitMs = 1_000
 export const generationGraceMs = 1_000
 export const generationGraceMsMax = 5_000
 
-assert(datagramBytesMin <= datagramBytesDefault, 'the default must be allowed')
-assert(
+assertLimits(datagramBytesMin <= datagramBytesDefault, 'the default must be allowed')
+assertLimits(
   channelsOfPeerMax <= channelsMax,
   'one peer cannot have more channels than all peers together',
 )
-assert(addressesMax <= pathsMax, 'all addresses that a peer names are remembered')
-assert(datagramBytesMax <= waitingBytesMax, 'a datagram of any size fits the queue')
-assert(generationGraceMs <= generationGraceMsMax, 'the default must be allowed')
+assertLimits(addressesMax <= pathsMax, 'all addresses that a peer names are remembered')
+assertLimits(datagramBytesMax <= waitingBytesMax, 'a datagram of any size fits the queue')
+assertLimits(generationGraceMs <= generationGraceMsMax, 'the default must be allowed')

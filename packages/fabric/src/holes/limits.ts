@@ -1,6 +1,6 @@
 // The limits of hole punching, and of the streams through holes.
 
-import { assert, type Rate } from '@myelin/base'
+import { assertLimits, type Rate } from '@myelin/base'
 
 // ── Observing ──────────────────────────────────────────────────────────────────────────────────────
 
@@ -85,10 +85,13 @@ export const moveProbeMs = 100
 export const resendMsMin = 25
 export const resendMsMax = 1_000
 
-assert(windowSegments / 8 < segmentBytesMax - 8, 'an acknowledgement must fit into a packet')
-assert(
+assertLimits(windowSegments / 8 < segmentBytesMax - 8, 'an acknowledgement must fit into a packet')
+assertLimits(
   silenceMsMax > 10_000 + Math.max(keepAliveMs + stallProbeMs, resendMsMax),
   'a stream must survive a stall of 10 s',
 )
-assert(looksMax * (sparePorts + 2) <= observationAnswersMax, 'an observer must answer every look')
-assert(2 * looksMax * lookMs < observationMs, 'an observer must outlast the looks')
+assertLimits(
+  looksMax * (sparePorts + 2) <= observationAnswersMax,
+  'an observer must answer every look',
+)
+assertLimits(2 * looksMax * lookMs < observationMs, 'an observer must outlast the looks')

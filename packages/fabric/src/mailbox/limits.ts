@@ -1,6 +1,6 @@
 // The limits of mailboxes.
 
-import { assert, kib, mib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 
 /** Mails that travel together, and their bytes. A single mail may be larger. */
 export const mailBatchMessagesMax = 1024
@@ -112,9 +112,9 @@ export const receiptsSignedMax = 1024
 /** Agents whose receipts take a path of their own. */
 export const answerPathsMax = 10_000
 
-assert(mailBatchBytesMax < mib, 'a batch is one message of every session')
-assert(receiptsSignedMax >= mailBatchMessagesMax, 'a batch is answered with one signature')
-assert(2 ** receiptProofHashesMax >= receiptsSignedMax, 'a proof reaches from leaf to root')
+assertLimits(mailBatchBytesMax < mib, 'a batch is one message of every session')
+assertLimits(receiptsSignedMax >= mailBatchMessagesMax, 'a batch is answered with one signature')
+assertLimits(2 ** receiptProofHashesMax >= receiptsSignedMax, 'a proof reaches from leaf to root')
 
 /** The latest mails whose trace contexts are kept. An older one is delivered without its context. */
 export const mailTracesMax = 4096

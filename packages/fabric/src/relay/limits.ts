@@ -1,6 +1,6 @@
 // The limits of mail that relays and brokers keep.
 
-import { assert, kib, mib } from '@myelin/base'
+import { assertLimits, kib, mib } from '@myelin/base'
 
 /** What one relay keeps for other agents by default. */
 export const relayParcelsMax = 100_000
@@ -34,5 +34,5 @@ export const recordSearchMs = 1_000
 /** The same if one is known: there may be a newer one with another key. */
 export const recordRenewalMs = 3_600_000
 
-assert(relaySenderBytesMax < relayBytesMax, 'no sender fills a relay')
-assert(relayRecipientBytesMax < relayBytesMax, 'mail for one recipient does not fill a relay')
+assertLimits(relaySenderBytesMax < relayBytesMax, 'no sender fills a relay')
+assertLimits(relayRecipientBytesMax < relayBytesMax, 'mail for one recipient does not fill a relay')

@@ -1,6 +1,6 @@
 // The limits of the audit log.
 
-import { assert, kib, mib } from '@myelin/base'
+import { assertLimits, kib, mib } from '@myelin/base'
 
 /** Size of one entry in bytes, because C2SP tlog-tiles stores the length in two bytes. */
 export const auditEntryBytesMax = 65_535
@@ -44,5 +44,5 @@ export const witnessAgainMsMax = 300_000
 /** How long a log waits for the last cosignatures when it closes. */
 export const witnessWaitMsAtEnd = 2000
 
-assert(auditEntryBytesMax <= auditBatchBytesMax, 'every entry fits a batch')
-assert(auditBatchBytesMax <= auditQueueBytesMax, 'a batch fits the queue')
+assertLimits(auditEntryBytesMax <= auditBatchBytesMax, 'every entry fits a batch')
+assertLimits(auditBatchBytesMax <= auditQueueBytesMax, 'a batch fits the queue')

@@ -1,6 +1,6 @@
 // The limits of gossip.
 
-import { assert } from '@myelin/base'
+import { assertLimits } from '@myelin/base'
 
 /** Topics to which one agent subscribes, and topics to which it only publishes. */
 export const topicsMax = 1024
@@ -75,4 +75,7 @@ export const verifiedBatchesMax = 512
 export const verifyingMax = 16_384
 export const verifyingBytesMax = 64 * 1024 * 1024
 
-assert(seenMs >= 2 * messageLifetimeMs, 'a valid message is always recognised when it comes again')
+assertLimits(
+  seenMs >= 2 * messageLifetimeMs,
+  'a valid message is always recognised when it comes again',
+)

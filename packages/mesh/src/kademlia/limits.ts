@@ -1,7 +1,7 @@
 // The parameters of Kademlia. Each member that is asked costs a handshake, so they are smaller than
 // libp2p's 20 and 10.
 
-import { assert } from '@myelin/base'
+import { assertLimits } from '@myelin/base'
 
 /** Contacts in one bucket, and in one answer. */
 export const bucketSize = 8
@@ -29,4 +29,4 @@ export const recordLifetimeMs = 1_800_000
 /** Size of the largest message, in bytes. */
 export const routingMessageBytesMax = 384 * 1024
 
-assert(2 * republishMs.most < recordLifetimeMs, 'a publication may fail once')
+assertLimits(2 * republishMs.most < recordLifetimeMs, 'a publication may fail once')

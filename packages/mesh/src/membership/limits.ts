@@ -1,6 +1,6 @@
 // The limits of membership.
 
-import { assert, kib } from '@myelin/base'
+import { assertLimits, kib } from '@myelin/base'
 
 /** Members that are known, including those that have failed or left. */
 export const membersMax = 16_384
@@ -69,8 +69,8 @@ export const refutationRate = { burst: 20, perSecond: 1 } as const
 /** Complete comparisons that one peer may request. */
 export const exchangeRate = { burst: 4, perSecond: 0.2 } as const
 
-assert(presenceRenewalMs * 2 < presenceLifetimeMs, 'a renewal may fail once')
-assert(
+assertLimits(presenceRenewalMs * 2 < presenceLifetimeMs, 'a renewal may fail once')
+assertLimits(
   presenceAddressesMax * (presenceAddressBytesMax + 2) +
     presenceTopicsMax * 8 +
     presencePassBytesMax +
@@ -79,11 +79,11 @@ assert(
     presenceBytesMax,
   'a full presence fits the maximum size',
 )
-assert(
+assertLimits(
   stateBytesMax + presenceBytesMax < membershipMessageBytesMax,
   'a page of state with one more claim fits a message',
 )
-assert(
+assertLimits(
   (refutationsInMessageMax + 1) * presenceBytesMax + claimBytesInMessageMax <
     membershipMessageBytesMax,
   'an answer with refutations, an accusation and news fits a message',

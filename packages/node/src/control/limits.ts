@@ -1,6 +1,6 @@
 // Limits of the control endpoint.
 
-import { assert, kib, packetPayloadBytesMax } from '@myelin/base'
+import { assertLimits, kib, packetPayloadBytesMax } from '@myelin/base'
 import { controlTextBytesMax } from '@myelin/feature/methods'
 
 /** Longest line of the control protocol: the largest payload in base64, and room for the other members. */
@@ -21,7 +21,7 @@ export const controlLingerMs = 500
 /** Longest validity of a join token that an operator creates: 30 days in ms. */
 export const invitationLifetimeMsMax = 30 * 24 * 3_600_000
 
-assert(controlTextBytesMax < controlLineBytesMax, 'a parameter must fit its line')
+assertLimits(controlTextBytesMax < controlLineBytesMax, 'a parameter must fit its line')
 
 /** How long the sender of a message waits for a handler that has received it, in ms. */
 export const handlerPatienceMs = 1000

@@ -1,6 +1,6 @@
 // The limits for HTTP proxies. They are apart from the others, because only agents with a proxy load them.
 
-import { assert, kib } from '@myelin/base'
+import { assertLimits, kib } from '@myelin/base'
 
 /** The answer to CONNECT with all interim answers before it, in bytes, and the number of those. */
 export const connectAnswerBytesMax = 32 * kib
@@ -25,4 +25,7 @@ export const loginsMax = 256
 /** The destinations of one login that are remembered as reached, and as refused. */
 export const destinationsMax = 256
 
-assert(loginAcceptedMs < loginPauseMsMin, 'after a pause, a login must be tried by one attempt')
+assertLimits(
+  loginAcceptedMs < loginPauseMsMin,
+  'after a pause, a login must be tried by one attempt',
+)
