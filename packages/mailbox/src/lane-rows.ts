@@ -22,6 +22,8 @@ export interface Lane {
   sendable: number
   /** The number that was confirmed last. */
   confirmed: number | undefined
+  /** Whether its newest mail could have stayed unwritten, given a reserved number. */
+  isLazy: boolean
   readonly recent: RecentMails<Mail>
 }
 
@@ -29,6 +31,8 @@ export interface Lane {
 export const lanesCached = 2048
 /** The most numbers that one lane reserves. */
 export const numbersReservedMax = 256
+/** One of so many mails is written to renew the numbers, if the others stay unwritten. */
+export const lazyNumbersReserved = 64
 /** Lanes that have reserved numbers stay in memory. */
 const lanesReservingMax = 256
 /** The key of the note of such a lane, before its number. */
@@ -61,6 +65,7 @@ export class LaneRows {
       spent: next,
       sendable: next,
       confirmed: undefined,
+      isLazy: false,
       recent: new RecentMails<Mail>(next - 1),
     }
     this.#lanes.set(number, lane)
@@ -70,6 +75,24 @@ export class LaneRows {
   advance(lane: Lane, next: number): void {
     lane.next = next
     this.#changed.add(lane)
+  }
+
+  /**
+   * Gives a reserved number to a mail that is not written. Returns false for the last one, whose mail
+   * has to be written to reserve more.
+   */
+  takeReserved(lane: Lane, sequence: number): boolean {
+    lane.isLazy = true
+    if (sequence !== lane.next || sequence + 1 >= lane.spent || this.#changed.has(lane))
+      return false
+    lane.next += 1
+    return true
+  }
+
+  /** Call this when a mail was confirmed without having been written. */
+  skip(lane: Lane): void {
+    lane.confirmed = lane.next - 1
+    lane.committed = lane.durable = lane.sendable = lane.next
   }
 
   /** Returns the number of each written lane, and its next number. */
@@ -110,6 +133,7 @@ export class LaneRows {
     const lanes = [...this.#changed].map((lane) => {
       const spent = this.#writtenNext(lane)
       lane.committed = lane.next
+      lane.isLazy = false
       // Numbers that are given back may be free on the disk before the sync.
       lane.spent = Math.min(lane.spent, spent)
       return { lane, next: lane.next, spent }
@@ -149,9 +173,10 @@ export class LaneRows {
 }
 
 /** Expects as many mails as the open transaction has, if all earlier ones are confirmed. */
-function numbersToReserve({ next, committed, confirmed }: Lane): number {
+function numbersToReserve({ next, committed, confirmed, isLazy }: Lane): number {
   const added = next - committed
   if (confirmed !== committed - 1 || added > numbersReservedMax) return 0
+  if (isLazy && added === 1) return lazyNumbersReserved
   // A power of two leaves room for a few more, and seldom changes the note.
   return 2 ** Math.ceil(Math.log2(added))
 }

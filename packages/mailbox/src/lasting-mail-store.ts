@@ -169,6 +169,10 @@ export class LastingMailStore implements MailStore {
     return this.#store.outboxLanes()
   }
 
+  postLazily(to: AgentId, mail: Mail): boolean {
+    return this.#store.postLazily?.(to, mail) === true
+  }
+
   post(to: AgentId, mail: Mail): void {
     this.#store.post(to, mail)
   }

@@ -31,6 +31,7 @@ import { Names } from './names.ts'
 import { OutboxRows, priorityOf } from './outbox-rows.ts'
 import { fillReservedNumbers, mailsOfRow, setBadRowsAside } from './row-check.ts'
 import { StoredInbox } from './stored-inbox.ts'
+import { UnwrittenMail } from './unwritten-mail.ts'
 
 export interface MailDatabaseOptions {
   readonly random: Random
@@ -53,6 +54,10 @@ export class MailDatabase implements MailStore {
   readonly #inbox: StoredInbox
   readonly #dead: DeadRows
   readonly #lanes: LaneRows
+  readonly #unwritten = new UnwrittenMail({
+    late: () => this.#attempt(() => this.#writeUnwritten()),
+    exiting: () => this.#attempt(() => this.#commitUnwritten()),
+  })
   /** Written at the end of the transaction, because most keys change more than once in it. */
   readonly #notes = new Map<string, string | undefined>()
   readonly #watchers: ((error: Error) => void)[] = []
@@ -62,6 +67,8 @@ export class MailDatabase implements MailStore {
    * A mail may depend on any other change, such as the note of its key, and waits for the disk then.
    */
   #outboxChanges = 0
+  /** Whether a sync is in progress that has other changes too. */
+  #isSyncingOthers = false
   /**
    * Whether the open transaction has a note. Its mail reserves no number then: the note may ask for
    * a path that hides the sender, and a stand-in for the number would not take that path.
@@ -120,6 +127,7 @@ export class MailDatabase implements MailStore {
   }
 
   settled(): Promise<void> {
+    this.#attempt(() => this.#writeUnwritten())
     return this.#commits.settled()
   }
 
@@ -161,6 +169,7 @@ export class MailDatabase implements MailStore {
   // ── Outbox ─────────────────────────────────────────────────────────────────────────────────────────────
 
   outboxLanes(): readonly OutboxLane[] {
+    this.#writeUnwritten()
     this.#commits.flush(() => {
       this.#outbox.write()
       this.#lanes.write(!this.#hasNotes)
@@ -175,7 +184,18 @@ export class MailDatabase implements MailStore {
     })
   }
 
+  postLazily(to: AgentId, mail: Mail): boolean {
+    const lane = this.#find({ to, priority: mail.priority })
+    if (lane === undefined || this.#sendable === undefined) return false
+    const isLone = !this.#unwritten.of(lane) && this.#outbox.floor(lane.number) === undefined
+    if (!isLone || this.#hasOtherChanges() || !this.#lanes.takeReserved(lane, mail.sequence))
+      return false
+    this.#unwritten.add(lane, mail)
+    return true
+  }
+
   post(to: AgentId, mail: Mail): void {
+    this.#writeUnwritten()
     this.#commits.write(() => {
       const lane = this.#lane({ to, priority: mail.priority })
       const { sequence } = mail
@@ -193,6 +213,11 @@ export class MailDatabase implements MailStore {
   outgoing(name: LaneName, from: number, limits: ReadLimits): readonly Mail[] {
     const lane = this.#find(name)
     if (lane === undefined) return []
+    const unwritten = this.#unwritten.of(lane)
+    if (unwritten !== undefined) {
+      unwritten.hasLeft = true
+      return from <= unwritten.mail.sequence ? [unwritten.mail] : []
+    }
     const last = lane.sendable - 1
     return (
       lane.recent.take(from - 1, last, limits) ??
@@ -202,11 +227,12 @@ export class MailDatabase implements MailStore {
 
   outboxFloor(name: LaneName): number {
     const lane = this.#find(name)
-    return lane === undefined ? 1 : (this.#outbox.floor(lane.number) ?? lane.next)
+    if (lane === undefined) return 1
+    return this.#unwritten.of(lane)?.mail.sequence ?? this.#outbox.floor(lane.number) ?? lane.next
   }
 
   confirm(name: LaneName, sequences: readonly number[]): void {
-    if (sequences.length === 0) return
+    if (sequences.length === 0 || this.#confirmUnwritten(name, sequences)) return
     this.#commits.write(() => {
       const lane = this.#lane(name)
       const { number, recent } = lane
@@ -263,10 +289,61 @@ export class MailDatabase implements MailStore {
 
   /** Runs at the end of each transaction. */
   #flush(): void {
+    // Another change may rely on the mail, as the acknowledgement of the mail that it answers does.
+    if (this.#hasOtherChanges()) this.#writeUnwritten()
     this.#writeNotes()
     this.#outbox.write()
     this.#inbox.flush()
     this.#lanes.write(!this.#hasNotes)
+  }
+
+  /** Whether a change that is not durable yet is more than adding mail to the outbox or removing it. */
+  #hasOtherChanges(): boolean {
+    return this.#isSyncingOthers || this.#commits.unsyncedChanges !== this.#outboxChanges
+  }
+
+  /** Returns true if the lane has nothing on disk to remove. */
+  #confirmUnwritten(name: LaneName, sequences: readonly number[]): boolean {
+    const lane = this.#unwritten.isEmpty ? undefined : this.#find(name)
+    const mail = lane && this.#unwritten.of(lane)?.mail
+    if (lane === undefined || mail === undefined) return false
+    if (sequences.includes(mail.sequence)) {
+      this.#unwritten.remove(lane)
+      this.#lanes.skip(lane)
+    }
+    return true
+  }
+
+  #writeUnwritten(): void {
+    if (this.#unwritten.isEmpty) return
+    for (const [lane, { mail, hasLeft }] of this.#unwritten.takeAll())
+      this.#commits.write(() => {
+        lane.recent.add(mail.sequence, mail)
+        this.#outbox.add(lane.number, mail)
+        this.#lanes.advance(lane, lane.next)
+        // Later mail must not leave before one that has left is durable.
+        if (!hasLeft) this.#outboxChanges += 1
+        else {
+          lane.sendable = lane.next
+          this.#outbox.write()
+        }
+      })
+  }
+
+  /** The exit may have interrupted a turn, whose other changes must not survive in part. */
+  #commitUnwritten(): void {
+    if (this.#unwritten.isEmpty || this.#hasOtherChanges()) return
+    this.#writeUnwritten()
+    this.#commits.commitNow()
+  }
+
+  /** For changes whose failure the store reports itself. */
+  #attempt(change: () => void): void {
+    try {
+      change()
+    } catch {
+      // `#failed` has called all watchers, and `settled` rejects.
+    }
   }
 
   #writeNotes(): void {
@@ -284,6 +361,7 @@ export class MailDatabase implements MailStore {
     return () => {
       showAccepted()
       markDurable()
+      this.#isSyncingOthers = false
     }
   }
 
@@ -291,6 +369,7 @@ export class MailDatabase implements MailStore {
   #sendEarly(changes: number): boolean {
     const isIndependent = changes === this.#outboxChanges
     this.#outboxChanges = 0
+    this.#isSyncingOthers = !isIndependent
     const sendable = this.#sendable
     if (!isIndependent || sendable === undefined) return false
     const lanes = this.#lanes.sendEarly()
@@ -300,11 +379,12 @@ export class MailDatabase implements MailStore {
 
   #releaseNumbers(): void {
     this.#sendable = undefined
-    try {
+    // If the store has failed, the next start skips the numbers.
+    this.#attempt(() => {
+      this.#writeUnwritten()
       if (this.#lanes.release()) this.#commits.write(() => {})
-    } catch {
-      // The store has failed and has reported it. The next start skips the numbers.
-    }
+    })
+    this.#unwritten.close()
   }
 
   #failed(cause: unknown): Error {
@@ -313,6 +393,7 @@ export class MailDatabase implements MailStore {
       cause instanceof NodeError
         ? cause
         : new NodeError('NODE_MAILBOX', text, { kind: 'recoverable', cause })
+    this.#sendable = undefined
     this.#options.failed?.(error)
     // This must not run inside the change that has failed.
     queueMicrotask(() => {

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { Database } from '@myelin/storage'
 import { countMail } from '../src/mail-count.ts'
-import { sceneOf, turns } from './mail-scene.ts'
+import { sceneOf, turns, writingSceneOf } from './mail-scene.ts'
 
 const numbers = (from: number, count: number) => Array.from({ length: count }, (_, i) => from + i)
 
@@ -75,7 +75,7 @@ test('after a crash, the outbox counts no mail for reserved numbers', async (t) 
 })
 
 test('the empty note of a released version reserves one number', async (t) => {
-  const { path, send, inbox, files, restart, alice } = await sceneOf(t)
+  const { path, send, inbox, files, restart, alice } = await writingSceneOf(t)
   const synced = files()
   await restart(synced, () => {
     using file = new DatabaseSync(path)

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os'
 import { test } from 'node:test'
 import type { MailOptions } from '@myelin/fabric'
 import { Database } from '@myelin/storage'
-import { sceneOf, turns } from './mail-scene.ts'
+import { sceneOf, turns, writingSceneOf } from './mail-scene.ts'
 
-test('a single mail leaves during its sync, and its sender waits for that sync', async (t) => {
-  const { disk, send, inbox } = await sceneOf(t)
+test('a single written mail leaves during its sync, and its sender waits for that sync', async (t) => {
+  const { disk, send, inbox } = await writingSceneOf(t)
   const held = Promise.withResolvers<void>()
   disk.held = held.promise
   let isTold = false
@@ -25,7 +25,7 @@ test('a single mail leaves during its sync, and its sender waits for that sync',
 })
 
 test('its sender learns that this sync has failed', async (t) => {
-  const { disk, send } = await sceneOf(t)
+  const { disk, send } = await writingSceneOf(t)
   disk.held = turns().then(() => Promise.reject(new Error('the disk is worn out')))
   await assert.rejects(send(3), /worn out/)
 })
@@ -36,7 +36,7 @@ const waiting: Readonly<Record<string, readonly MailOptions[]>> = {
 }
 for (const [subject, mails] of Object.entries(waiting))
   test(`${subject} only after the sync`, async (t) => {
-    const { disk, send, inbox } = await sceneOf(t)
+    const { disk, send, inbox } = await writingSceneOf(t)
     disk.held = turns()
     const during = disk.held.then(inbox)
     await Promise.all(mails.map((options) => send(3, options)))
@@ -47,7 +47,7 @@ for (const hasArrived of [true, false])
   for (const isEmpty of [true, false]) {
     const state = `${hasArrived ? 'has' : 'has not'} arrived, with ${isEmpty ? 'no' : 'one'} mail before it`
     test(`mail goes on after a power failure takes a mail that ${state}`, async (t) => {
-      const { send, inbox, files, restart, alice } = await sceneOf(t)
+      const { send, inbox, files, restart, alice } = await writingSceneOf(t)
       if (isEmpty) await alice().store.settled()
       const synced = files()
       if (hasArrived) await send(3)
@@ -66,13 +66,13 @@ test('a crash adds no direct mail to mail that hides its sender', async (t) => {
 })
 
 test('a mailbox that closes skips no number', async (t) => {
-  const { send, restart } = await sceneOf(t)
+  const { send, restart } = await writingSceneOf(t)
   await restart()
   assert.equal((await send(3))?.sequence, 3)
 })
 
-test('a single mail costs its sender one sync, three changes and no query', async (t) => {
-  const { disk, send } = await sceneOf(t)
+test('a single written mail costs its sender one sync, three changes and no query', async (t) => {
+  const { disk, send } = await writingSceneOf(t)
   const changes = t.mock.method(Database.prototype, 'run').mock
   const queries = t.mock.method(Database.prototype, 'rows').mock
   disk.syncs = 0
@@ -81,7 +81,7 @@ test('a single mail costs its sender one sync, three changes and no query', asyn
 })
 
 test('the log begins again on a fast disk, and gets no early checkpoint on a slow one', async (t) => {
-  const { path, disk, send, files, restart } = await sceneOf(t)
+  const { path, disk, send, files, restart } = await writingSceneOf(t)
   const mebibytesAfter = async (syncMs: number): Promise<number> => {
     disk.syncMs = syncMs
     for (let i = 0; i < 300; i += 1) await send(i)
@@ -103,7 +103,7 @@ const removals: Readonly<Record<string, (path: string) => void>> = {
 }
 for (const [what, remove] of Object.entries(removals))
   test(`syncs in a quiet folder leave the times of the log alone, and notice ${what}`, async (t) => {
-    const { path, send } = await sceneOf(t)
+    const { path, send } = await writingSceneOf(t)
     for (let i = 0; i < 40; i += 1) await send(i)
     const looks = t.mock.method(fs, 'fstatSync').mock
     syncBuiltinESMExports()

@@ -36,7 +36,10 @@ function diskOf(t: TestContext) {
   return disk
 }
 
-/** Alice has a file, and has sent the mails 1 and 2 one after the other. */
+/**
+ * Alice has a file, and has sent the mails 1 and 2 one after the other. Her later mails ask for the
+ * same receipt as these.
+ */
 export async function sceneOf(t: TestContext, first: MailOptions = {}) {
   const folder = fs.mkdtempSync(join(tmpdir(), 'myelin-costs-'))
   const path = join(folder, 'mail.db')
@@ -54,8 +57,13 @@ export async function sceneOf(t: TestContext, first: MailOptions = {}) {
     await alice.mailbox.close()
     fs.rmSync(folder, { recursive: true })
   })
-  const send = (byte: number, options: MailOptions = {}) =>
-    alice.mailbox.send(bob.keys.agent, 'data', Uint8Array.of(byte), options)
+  const send = async (byte: number, options: MailOptions = {}) => {
+    const asked = { receipt: first.receipt, ...options }
+    const receipt = await alice.mailbox.send(bob.keys.agent, 'data', Uint8Array.of(byte), asked)
+    // Bob's receipt follows in the same turn.
+    if (asked.receipt === 'sent') await new Promise((go) => process.nextTick(go))
+    return receipt
+  }
   for (const byte of [1, 2]) await send(byte, first)
   return {
     world,
@@ -76,6 +84,9 @@ export async function sceneOf(t: TestContext, first: MailOptions = {}) {
     },
   }
 }
+
+/** A sender that asks only for `sent` relies on its own copy, so each of its mails is written. */
+export const writingSceneOf = (t: TestContext) => sceneOf(t, { receipt: 'sent' })
 
 export async function turns(): Promise<void> {
   for (let i = 0; i < 10; i += 1) await turn()

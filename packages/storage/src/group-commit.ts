@@ -64,6 +64,11 @@ export class GroupCommit {
     this.#log = log ?? new LogFile(parts.path, reuse)
   }
 
+  /** The number of changes whose sync has not begun. */
+  get unsyncedChanges(): number {
+    return this.#group?.changes ?? 0
+  }
+
   /** Runs a change in the open transaction. After a failure, it throws that failure. */
   write<Value>(change: () => Value): Value {
     if (this.#failure !== undefined) throw this.#failure
@@ -88,6 +93,15 @@ export class GroupCommit {
    */
   flush(write: () => void): void {
     if (this.#isOpen && this.#failure === undefined) this.write(write)
+  }
+
+  /** Ends the open transaction without waiting for the turn, so that it survives the process. */
+  commitNow(): void {
+    if (!this.#isOpen) return
+    this.#parts.flush()
+    this.#end.run()
+    this.#group?.durables.push(this.#parts.committed())
+    this.#isOpen = false
   }
 
   /** Resolves when all changes made so far are durable. */
@@ -144,12 +158,7 @@ export class GroupCommit {
   async #commit(group: Group): Promise<void> {
     try {
       if (this.#failure !== undefined) throw this.#failure
-      if (this.#isOpen) {
-        this.#parts.flush()
-        this.#end.run()
-        group.durables.push(this.#parts.committed())
-        this.#isOpen = false
-      }
+      this.commitNow()
       if (!group.isDue) {
         group.patience ??= setTimeout(this.#hurry, syncPatienceMs)
         return

@@ -2,12 +2,12 @@
 // gives them to a path that reaches it. Unconfirmed mail is sent again; the recipient recognises
 // repeated numbers.
 
-import { type Clock, type Logger, type Random, withDeadline } from '@myelin/base'
+import { atEndOfTurn, type Clock, type Logger, type Random, withDeadline } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions, FabricError } from '../errors.ts'
-import type { MailRefusal } from './batch-choice.ts'
+import { isSession, type MailRefusal } from './batch-choice.ts'
 import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
@@ -181,7 +181,8 @@ export class OutgoingMail {
     const level = known === undefined ? receipt : this.#keys.levelToAwait(to, known, receipt)
     const lane = laneOf(recipient, known?.priority ?? priority)
     const sequence = known?.sequence ?? this.#post(recipient, lane, draft)
-    const durable = this.#pumpWhenDurable(recipient)
+    if (known !== undefined) this.#pumpWhenDurable(recipient)
+    const { durable } = recipient
     if (level === 'none') return durable as Promise<undefined>
     if (known === undefined || level === known.level)
       return this.#waits.wait(lane, sequence, level, options)
@@ -193,10 +194,19 @@ export class OutgoingMail {
     return withDeadline(waiting, { clock, signal, what: 'the receipt' })
   }
 
-  /** Sends all mails that become durable together, and resolves then. */
-  #pumpWhenDurable(recipient: Recipient): Promise<void> {
+  /** Sends a mail that the store has not written. It has to be written unless a session takes it. */
+  #pumpUnwritten(recipient: Recipient, mail: Mail): void {
+    if (recipient.durable !== undefined) return
+    this.#carrier.pump(recipient)
+    if (recipient.flights.some(({ path, mails }) => isSession(path) && mails.includes(mail))) return
+    this.#pumpWhenDurable(recipient)
+    recipient.syncing = recipient.durable
+  }
+
+  /** Sends all mails that become durable together. `recipient.durable` resolves then. */
+  #pumpWhenDurable(recipient: Recipient): void {
     const durable = this.#parts.store.settled()
-    if (recipient.durable === durable) return durable
+    if (recipient.durable === durable) return
     recipient.durable = durable
     durable.then(
       () => {
@@ -207,7 +217,6 @@ export class OutgoingMail {
       // If the store fails, no more receipts arrive for the mail that it had.
       (error) => this.#intake.settleAll(recipient, error),
     )
-    return durable
   }
 
   hasWrittenTo(agent: AgentId): boolean {
@@ -226,7 +235,6 @@ export class OutgoingMail {
     const recipient = this.#recipients.take(to)
     const lane = laneOf(recipient, 'high')
     this.#post(recipient, lane, { type, payload, options: { receipt: 'none', path } })
-    this.#pumpWhenDurable(recipient).catch(() => {})
   }
 
   #post(recipient: Recipient, lane: Lane, { type, payload, options, posted }: Draft): number {
@@ -252,7 +260,15 @@ export class OutgoingMail {
       payload: new Uint8Array(payload),
     }
     if (path !== undefined && path !== 'auto') lane.wishes.set(sequence, path)
-    store.post(to, mail)
+    // A caller that waits for the recipient is promised nothing before its receipt.
+    const isLazy =
+      !mail.isKeyed &&
+      !posted &&
+      !recipient.durable &&
+      mail.receipt !== 'none' &&
+      mail.receipt !== 'sent' &&
+      store.postLazily?.(to, mail)
+    if (!isLazy) store.post(to, mail)
     lane.next += 1
     recipient.messages += 1
     recipient.bytes += payload.length
@@ -260,6 +276,8 @@ export class OutgoingMail {
     if (retries !== undefined) lane.retries.set(sequence, retries)
     if (options.trace !== undefined) this.#parts.traces.keep(mail, options.trace)
     posted?.(mail)
+    if (isLazy) atEndOfTurn(clock, () => this.#pumpUnwritten(recipient, mail))
+    else this.#pumpWhenDurable(recipient)
     return sequence
   }
 

@@ -255,8 +255,13 @@ export interface MailStore {
   /** Stores a mail under its number, and replaces the one that was there. */
   post(to: AgentId, mail: Mail): void
   /**
+   * Takes a new mail like `post`, and lets `outgoing` return it at once, but does not write it if it is
+   * confirmed within milliseconds. `settled` writes it. Returns false if the mail needs `post`.
+   */
+  postLazily?(to: AgentId, mail: Mail): boolean
+  /**
    * Returns mails in order, starting at a number, and at least one if there is any. Only durable
-   * mails are returned, and those of `watchSendable`: a number must not be sent if a crash could give
+   * mails are returned, and those of `watchSendable` and `postLazily`: a number must not be sent if a crash could give
    * it to another mail.
    */
   outgoing(lane: LaneName, from: number, limits: ReadLimits): readonly Mail[]
