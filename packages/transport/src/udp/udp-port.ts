@@ -31,6 +31,12 @@ export interface PortOptions {
   readonly calls?: BatchCalls | null
 }
 
+/** What the owner of a port uses of it. */
+export type OwnedPort = Pick<UdpPort, 'port' | 'send' | 'sendTo' | 'pass' | 'close'>
+
+/** Binds a port, as `openUdpPort` does. */
+export type OpenPort = (options: PortOptions) => Promise<OwnedPort>
+
 /** Batches of packets that are taken before other sockets get their turn. */
 const batchesMax = 16
 

@@ -1,6 +1,7 @@
 // QUIC by OpenSSL, over UDP ports of our own.
 
 import { decodeSocketName } from '../../udp/socket-name.ts'
+import type { OpenPort } from '../../udp/udp-port.ts'
 import type {
   EngineAdmission,
   EngineClient,
@@ -20,14 +21,15 @@ import { tlsContexts } from './tls-contexts.ts'
 /** Stand for all interfaces. */
 const wildcards = { 4: '0.0.0.0', 6: '::' } as const
 
-type PortParts = Pick<QuicPortOptions, 'openssl' | 'contexts' | 'settings'>
+type PortParts = Pick<QuicPortOptions, 'openssl' | 'contexts' | 'settings' | 'openPort'>
 
 export async function opensslEngine(
   { calls: openssl }: QuicOpenssl,
   settings: EngineSettings,
+  openPort?: OpenPort,
 ): Promise<QuicEngine> {
   const contexts = tlsContexts(openssl, await makeQuicCertificate())
-  const parts = { openssl, contexts, settings }
+  const parts = { openssl, contexts, settings, openPort }
   /** The listeners on all interfaces, by the host that stands for them. */
   const open = new Map<string, OpensslServer>()
   return {

@@ -4,7 +4,7 @@
 import { quicSocketBufferBytes } from '../../limits.ts'
 import { PacketRing } from '../../udp/packet-ring.ts'
 import { decodeSocketName, encodeSocketName, type SocketName } from '../../udp/socket-name.ts'
-import { openUdpPort, type PortOwner, type UdpPort } from '../../udp/udp-port.ts'
+import { type OpenPort, type OwnedPort, openUdpPort, type PortOwner } from '../../udp/udp-port.ts'
 import type { EngineAdmission, EngineSettings } from '../quic-engine.ts'
 import { AddressCookies } from './address-cookies.ts'
 import { BioMemory } from './bio-pair.ts'
@@ -41,6 +41,8 @@ export interface QuicPortOptions {
   readonly host: string
   readonly port: number
   readonly family: 4 | 6
+  /** Binds the UDP port. The default is a socket of the system. */
+  readonly openPort?: OpenPort | undefined
   /** Without them no connection is accepted. */
   readonly events?: PortEvents
 }
@@ -82,7 +84,7 @@ export class QuicPort implements PortOwner, RoutePort {
   /** Resolves when the last connection has ended after the last user has left. */
   readonly #idle = Promise.withResolvers<void>()
   #users = 1
-  #udp: UdpPort | undefined
+  #udp: OwnedPort | undefined
   #isRefusing = false
 
   private constructor({ openssl, contexts, settings, events }: QuicPortOptions) {
@@ -96,16 +98,16 @@ export class QuicPort implements PortOwner, RoutePort {
   }
 
   static async open(options: QuicPortOptions): Promise<QuicPort> {
-    const { host, port, family, openssl } = options
+    const { host, port, family, openssl, openPort = openUdpPort } = options
     const self = new QuicPort(options)
     const ring = new PacketRing(openssl.ffi, received)
     const bufferBytes = quicSocketBufferBytes
-    self.#udp = await openUdpPort({ host, port, family, bufferBytes, ring, owner: self })
+    self.#udp = await openPort({ host, port, family, bufferBytes, ring, owner: self })
     return self
   }
 
-  get udp(): UdpPort {
-    return this.#udp as UdpPort
+  get udp(): OwnedPort {
+    return this.#udp as OwnedPort
   }
 
   /** Connections from their first packet on. */

@@ -4,7 +4,7 @@
 
 import { quicAmplificationMax, quicQuestionMs } from '../../limits.ts'
 import { isSameSocketName, type SocketName } from '../../udp/socket-name.ts'
-import type { UdpPort } from '../../udp/udp-port.ts'
+import type { OwnedPort } from '../../udp/udp-port.ts'
 import type { AddressCookies } from './address-cookies.ts'
 import type { BioMemory } from './bio-pair.ts'
 import { type ConnectionFacts, factsOf } from './connection-facts.ts'
@@ -32,7 +32,7 @@ export interface RoutePort {
   readonly openssl: OpensslCalls
   readonly memory: BioMemory
   readonly contexts: TlsContexts
-  readonly udp: UdpPort
+  readonly udp: OwnedPort
   /** Nonces for new addresses, so that nothing has to be stored for them. */
   readonly questions: AddressCookies
   readonly idleTimeoutMs: number
