@@ -8,6 +8,7 @@ import { placeOf } from '../src/connections/places.ts'
 import { Hole } from '../src/holes/hole.ts'
 import { HolePorts } from '../src/holes/hole-ports.ts'
 import { guessRate } from '../src/holes/limits.ts'
+import type { SimulatedNat } from './simulated-nat.ts'
 
 export interface Packet {
   readonly bytes: Uint8Array
@@ -49,7 +50,8 @@ export class HoleWorld {
   deliver({ bytes, from, to }: Packet): void {
     const { host, port = 0 } = placeOf(to) ?? {}
     const machine = this.#machines.find((one) => one.host === host)
-    machine?.sockets.get(port)?.message(bytes.slice(), from)
+    const inner = machine?.nat === undefined ? port : machine.nat.inbound(port, from)
+    if (inner !== undefined) machine?.sockets.get(inner)?.message(bytes.slice(), from)
   }
 }
 
@@ -63,6 +65,8 @@ export class Machine {
   denied = /^$/
   /** Larger packets that it sends are lost. */
   mtu = 1_200
+  /** The router in front of it, whose address `host` then is. */
+  nat: SimulatedNat | undefined
   readonly #world: HoleWorld
   #nextPort = 40_000
   #freeAtMs = 0
@@ -91,7 +95,11 @@ export class Machine {
         localAddress: udpAddress('0.0.0.0', port),
         attach: (handlers: DatagramHandlers) => void this.sockets.set(port, handlers),
         send: (bytes: Uint8Array, to: string) =>
-          this.#send({ bytes, to, from: udpAddress(this.host, port) }),
+          this.#send({
+            bytes,
+            to,
+            from: udpAddress(this.host, this.nat?.outbound(port, to) ?? port),
+          }),
         close: async () => void this.sockets.delete(port),
       } as const
     }
