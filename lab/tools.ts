@@ -306,6 +306,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'scripts/coverage.ts',
       summary: 'measure what the tests cover of the lowest packages',
     },
+    'network-coverage': {
+      file: 'scripts/network-coverage.ts',
+      summary: 'measure what their tests in memory cover of the modules of the network',
+    },
     'suite-coverage': {
       file: 'scripts/suite-coverage.ts',
       summary: 'measure what the tests in memory and the whole suite cover of all sources',

@@ -22,10 +22,37 @@ export const unitGoal = 90
 
 /** These reach it, and have to go on doing so. */
 export const unitPackages: readonly string[] = [
-  ...['base', 'command', 'compliance', 'consensus', 'crypto', 'groups', 'guard', 'identity'],
-  ...['logs', 'mailbox', 'mesh', 'onion', 'privacy', 'session', 'storage', 'testkit'],
-  ...['threshold', 'wire'],
+  ...['base', 'command', 'compliance', 'consensus', 'crypto', 'dark', 'groups', 'guard'],
+  ...['identity', 'libp2p', 'logs', 'mailbox', 'mesh', 'onion', 'privacy', 'session'],
+  ...['storage', 'testkit', 'threshold', 'wire'],
 ]
+
+export interface NetworkModule {
+  /** The folder of its sources. */
+  readonly sources: string
+  /** Patterns of its tests. Only those in memory run. */
+  readonly tests: readonly string[]
+}
+
+/** The modules of the peer-to-peer network. Each reaches `unitGoal` by its own tests, by scripts/network-coverage.ts. */
+export const networkModules: Readonly<Record<string, NetworkModule>> = {
+  libp2p: { sources: 'integrations/libp2p/src', tests: ['integrations/libp2p/test/*.test.ts'] },
+  quic: {
+    sources: 'packages/transport/src/quic',
+    tests: ['packages/transport/test/quic*.test.ts'],
+  },
+  onion: { sources: 'features/onion/src', tests: ['features/onion/test/**/*.test.ts'] },
+  dark: { sources: 'features/dark/src', tests: ['features/dark/test/**/*.test.ts'] },
+  mesh: {
+    sources: 'packages/mesh/src',
+    // The bounded view is tested between whole agents.
+    tests: ['packages/mesh/test/*.test.ts', 'packages/node/test/mesh/bounded-mesh.test.ts'],
+  },
+  nat: {
+    sources: 'packages/fabric/src/holes',
+    tests: ['packages/fabric/test/{hole-*,punch,port-control}.test.ts'],
+  },
+}
 
 /** All sources together do not reach it yet, and must not fall below this. */
 export const unitFloor = 77

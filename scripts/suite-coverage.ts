@@ -1,16 +1,12 @@
 // Measures what the full tier covers of all packages and of the command, and fails below the goals. A file that no test loads counts
 // as not covered. A test that fails makes the measurement fail.
 
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { chmodSync, existsSync, globSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { existsSync, globSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { BundleMaps } from './coverage/bundle-maps.ts'
-import { Counts } from './coverage/counts.ts'
 import { faultsOf, tableOf } from './coverage/figures.ts'
-import { Tally, type Tests } from './coverage/tally.ts'
+import { measure } from './coverage/measure.ts'
+import { Tally } from './coverage/tally.ts'
 import { planTests } from './test/plan.ts'
 import { isApart } from './test/tiers.ts'
 
@@ -19,9 +15,6 @@ const usage = `npm run lab -- suite-coverage [WORD|FILE …]    runs the full ti
   --files N        lists the N files that miss most
   --missed TEXT    lists only files with TEXT in their path, with the lines that no test runs`
 const resultFile = 'dist/coverage.json'
-const collectEveryMs = 10_000
-/** After this time, a process has written its counts. */
-const writingMs = 3_000
 
 const { values, positionals: words } = parseArgs({
   allowPositionals: true,
@@ -53,8 +46,9 @@ async function main(): Promise<void> {
   if (!values.keep || words.length > 0) {
     const files = planTests('full', { words, workers: 1 }).batches.flatMap((one) => one.files)
     const { memory, all } = Object.groupBy(files, (path) => (isApart(path) ? 'all' : 'memory'))
-    if (memory !== undefined) passes.push(await measure(tally, 'memory', memory))
-    if (all !== undefined) passes.push(await measure(tally, 'all', all))
+    if (memory !== undefined)
+      passes.push(await measure(tally, memory, { tests: 'memory', resultFile }))
+    if (all !== undefined) passes.push(await measure(tally, all, { tests: 'all', resultFile }))
   }
   const listing = { filesMax: Number(values.files), missedIn: values.missed }
   for (const row of tableOf(tally.sources, listing)) console.log(row)
@@ -63,36 +57,4 @@ async function main(): Promise<void> {
   if (passes.includes(false)) faults.push('tests have failed')
   for (const fault of faults) console.error(`coverage: ${fault}`)
   process.exitCode = faults.length > 0 ? 1 : 0
-}
-
-/** Resolves to whether the tests have passed. */
-async function measure(tally: Tally, tests: Tests, files: readonly string[]): Promise<boolean> {
-  const env = {
-    ...process.env,
-    // Node hands this on to every child, even to one that gets an environment of its own, and turns the compile cache off.
-    NODE_V8_COVERAGE: temporaryFolder(),
-    COVERAGE_MAPS: temporaryFolder(),
-    COVERAGE_STRIPPED: temporaryFolder(),
-  }
-  // Some tests run programs as other users.
-  chmodSync(env.NODE_V8_COVERAGE, 0o1777)
-  const [counts, maps] = [new Counts(env.NODE_V8_COVERAGE), new BundleMaps(env.COVERAGE_MAPS)]
-  const collect = (beforeMs?: number): void => {
-    for (const script of counts.take(beforeMs)) tally.add(script, tests, maps)
-    tally.save(resultFile)
-  }
-  const command = ['scripts/test.ts', '--full', ...files]
-  const runner = spawn(process.execPath, command, { env, stdio: ['ignore', 2, 2] })
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => runner.kill())
-  using _ = setInterval(() => collect(Date.now() - writingMs), collectEveryMs)
-  const [code] = await once(runner, 'close')
-  collect()
-  if (runner.killed) process.exit(130)
-  return code === 0
-}
-
-function temporaryFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'myelin-coverage-'))
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
-  return folder
 }

@@ -49,11 +49,11 @@ function rowOf(name: string, files: readonly Source[]): string {
   return `${cell('memory')}  ${cell('all')}  ${`${linesIn(files)}`.padStart(6)}  ${name}`
 }
 
-function percentOf(files: readonly Source[], tests: Tests): number {
+export function percentOf(files: readonly Source[], tests: Tests): number {
   const covered = files.reduce((sum, file) => sum + coveredCount(file, tests), 0)
   return (100 * covered) / Math.max(1, linesIn(files))
 }
 
-function linesIn(files: readonly Source[]): number {
+export function linesIn(files: readonly Source[]): number {
   return files.reduce((sum, { starts }) => sum + starts.length, 0)
 }

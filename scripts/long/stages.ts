@@ -207,7 +207,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
 
 const weekly: typeof release = {
   'core-coverage': {
-    summary: 'what their own tests cover of the lowest packages',
+    summary: 'what their own tests cover of the lowest packages and of the network',
     takes: (file) => lab.coverage?.includes(file) === true,
   },
   coverage: {

@@ -9,7 +9,7 @@ import { openP2PNode, type P2PEvent } from '@myelin/libp2p'
 import { eventually, verifies } from '@myelin/testkit'
 import { addressOf, openNode } from './nodes.ts'
 
-verifies('R260', 'R263')
+verifies('R260', 'R263', 'R280')
 
 test('agents connect under their own ids, with the hybrid handshake', {
   tags: ['slow'],

@@ -20,7 +20,7 @@ test('a domain is called by name, survives a lost agent, and only its caller kno
   skip: skipWithoutMemory,
   timeout: patientMs(120_000),
 }, async (t) => {
-  verifies('R269', 'R271')
+  verifies('R269', 'R271', 'R280')
   const folder = await mkdtemp(join(tmpdir(), 'myelin-dark-'))
   t.after(() => rm(folder, { recursive: true, force: true }))
   const keyFile = join(folder, 'mesh.key')

@@ -6,7 +6,7 @@ import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
 
-verifies('R047', 'R275', 'R276', 'R277')
+verifies('R047', 'R275', 'R276', 'R277', 'R280')
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (payload: unknown) => new TextDecoder().decode(payload as Uint8Array)
