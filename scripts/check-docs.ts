@@ -197,14 +197,15 @@ function wireNumbers(source: string): { readonly code: string; readonly number: 
 function printTables(): Record<'settings' | 'compliance' | 'duties' | 'dutyTests', string> {
   const script = `
     import { complianceTables } from './packages/compliance/src/compliance-page.ts'
-    import { settingsTable } from './packages/node/src/configuration/config-reference.ts'
+    import { settingRows } from './packages/node/src/configuration/config-reference.ts'
+    import { settingsTableOf } from './scripts/docs/settings-table.ts'
     import { builtInFeatures } from './packages/node/src/features/index.ts'
     import { findUses } from './apps/cli/test/duties/find-uses.ts'
     import { dutyTables, dutyTestTables } from './apps/cli/test/duties/page.ts'
     const uses = await findUses()
     const duties = dutyTables(builtInFeatures, uses)
     const dutyTests = dutyTestTables(uses)
-    console.log(JSON.stringify({ settings: settingsTable(), compliance: complianceTables(), duties, dutyTests }))`
+    console.log(JSON.stringify({ settings: settingsTableOf(settingRows()), compliance: complianceTables(), duties, dutyTests }))`
   const words = ['--conditions=@myelin/source', '--input-type=module', '--eval', script]
   return JSON.parse(execFileSync(process.execPath, words, { encoding: 'utf8' }))
 }

@@ -274,17 +274,13 @@ function controls(copy: Copy): string[] {
 function table(): string[] {
   const rows = [...verdicts].map(([{ name, what, by }, { isFound, how, seconds }]) => {
     const [finder, where] = finderOf(by, how)
-    return `| ${name} | ${what} | ${isFound ? finder : '**nothing**'} | ${where} | ${seconds.toFixed(1)} |`
+    return `| ${name} | ${what} | ${isFound ? finder : '**nothing**'}${where && `: ${where}`} | ${seconds.toFixed(1)} |`
   })
-  return [
-    '| Bug | Effect | Found by | Failing test or seed | s |',
-    '|---|---|---|---|---|',
-    ...rows,
-  ]
+  return ['| Bug | Effect | Found by | s |', '|---|---|---|---|', ...rows]
 }
 
 function finderOf(by: PlantedBug['by'], how: string): readonly [string, string] {
-  if ('test' in by) return [`\`${by.test}\``, by.title]
+  if ('test' in by) return [`\`${by.test}\``, '']
   if ('trial' in by) return ['trial of jobs', by.trial]
   if ('storm' in by) return ['storm', by.storm.join('; ')]
   return ['sim' in by ? `simulator, \`${by.sim}\`` : 'misbehaving peers', how]
@@ -299,7 +295,7 @@ function page(): string {
 
 Each bug in this list is added to a copy of the sources on purpose, and the test or simulation
 beside it has to fail. Without the bug, the same tests and the same seeds pass.
-\`npm run lab -- planted-bugs\` repeats all of this. \`lab/planted-bugs/list.ts\` lists the bugs, and each
+\`npm run lab -- planted-bugs\` repeats all of this. \`lab/planted-bugs/list.ts\` lists the bugs with the titles of their tests, and each
 has a patch in \`lab/planted-bugs/patches\`. With \`--check\`, the command only checks that each patch
 applies and each test exists, as \`.ci/long\` does.
 

@@ -25,17 +25,25 @@ export function* referenceFiles(services: readonly Service[]): Files {
     // The result of a single method stands in its row.
     const inline = structs.filter((one) => uses(one).length === 1 && one.name.endsWith('Result'))
     const listed = structs.filter((one) => !inline.includes(one))
+    const shared = sharedFields([
+      ...methods.flatMap(({ params }) => params),
+      ...structs.flatMap(({ fields }) => fields),
+    ])
+    const glossary = shared.map((one) => `- \`${one.name}\`: ${one.describes}`)
     return [
       [`## ${pascal(name)}`],
+      ...(shared.length > 0
+        ? [['These fields mean the same throughout this section:', '', ...glossary]]
+        : []),
       [
         '| Method | Description | Parameters | Result |',
         '|---|---|---|---|',
-        ...methods.map((one) => rowOf(one, inline)),
+        ...methods.map((one) => rowOf(one, inline, shared)),
       ],
       [
         '| Type | Fields |',
         '|---|---|',
-        ...listed.map((one) => `| ${one.name} | ${fieldsOf(one.fields)} |`),
+        ...listed.map((one) => `| ${one.name} | ${fieldsOf(one.fields, shared)} |`),
       ],
     ]
   })
@@ -48,17 +56,31 @@ export function* referenceFiles(services: readonly Service[]): Files {
 function rowOf(
   { name, describes, caller, params, result, isStream }: Method,
   inline: readonly Struct[],
+  shared: readonly Field[],
 ): string {
   const marks = [`\`${name}\``, isStream && '*streams*', caller !== 'whole' && `**${caller}**`]
   const own = inline.find((one) => result?.kind === 'record' && result.name === one.name)
-  const returned = own === undefined ? ((result && typeOf(result)) ?? '') : fieldsOf(own.fields)
-  return `| ${marks.filter(Boolean).join(', ')} | ${describes} | ${fieldsOf(params)} | ${returned} |`
+  const returned =
+    own === undefined ? ((result && typeOf(result)) ?? '') : fieldsOf(own.fields, shared)
+  return `| ${marks.filter(Boolean).join(', ')} | ${describes} | ${fieldsOf(params, shared)} | ${returned} |`
 }
 
-function fieldsOf(fields: readonly Field[]): string {
+/** Fields whose name occurs several times, and always with the same description. */
+function sharedFields(fields: readonly Field[]): readonly Field[] {
+  return [...Map.groupBy(fields, ({ name }) => name).values()].flatMap(([first, ...others]) =>
+    first?.describes &&
+    others.length > 0 &&
+    others.every(({ describes }) => describes === first.describes)
+      ? [first]
+      : [],
+  )
+}
+
+function fieldsOf(fields: readonly Field[], shared: readonly Field[]): string {
   const fieldOf = ({ name, type, isOptional, describes }: Field) => {
     const named = isOptional ? `*\`${name}\`*` : `\`${name}\``
-    return `${named}: ${typeOf(type)}${describes && `. ${describes}`}`
+    const isDescribed = describes !== '' && !shared.some((one) => one.name === name)
+    return `${named}: ${typeOf(type)}${isDescribed ? `. ${describes}` : ''}`
   }
   return fields.map(fieldOf).join('<br>')
 }

@@ -27,13 +27,21 @@ export function tableOf(
   const notes = rows.flatMap(({ server, use, without = {} }) =>
     Object.entries(without).map(([name, why]) => `- Not run: ${server}, ${use}, ${name}: ${why}`),
   )
+  const results = rows.map((row) => ({
+    name: nameOf(row),
+    use: row.use,
+    cells: troubles.map((trouble) => outcome(row, trouble)),
+  }))
+  // Uses of one server with the same outcomes share a row.
+  const alike = Map.groupBy(results, ({ name, cells }) => line([name, ...cells]))
   const passed = played.filter(({ outcome }) => outcome !== 'FAILS').length
   return [
     line(['Server', 'Used for', ...troubles]),
     `|${'---|'.repeat(troubles.length + 2)}`,
-    ...rows.map((row) =>
-      line([nameOf(row), row.use, ...troubles.map((trouble) => outcome(row, trouble))]),
-    ),
+    ...[...alike.values()].map((group) => {
+      const [{ name, cells } = { name: '', cells: [] }] = group
+      return line([name, group.map(({ use }) => use).join(', '), ...cells])
+    }),
     '',
     `${passed} of ${played.length} cells pass, in ${Math.round(tookMs / 1000)} s on ${availableParallelism()} cores with Node.js ${process.versions.node}.`,
     ...(notes.length > 0 ? ['', ...notes] : []),

@@ -11,9 +11,7 @@ const writers = { one: 'one', 'own lock': 'one', several: 'several' } as const
 
 /** What happens to each feature and to its stores. */
 export function dutyTables(features: readonly AnyFeature[], uses: readonly Use[]): string {
-  const stores = features.flatMap(({ name, stores = [] }) =>
-    stores.map((store) => storeRow(name, store)),
-  )
+  const stores = features.flatMap(({ name, stores = [] }) => storeRows(name, stores))
   return [
     `## Stores\n\n${table(['Feature', 'In the home', 'Writers', 'Backup', 'After a restore'], stores)}`,
     ...byTitle(uses).map(section),
@@ -23,12 +21,18 @@ export function dutyTables(features: readonly AnyFeature[], uses: readonly Use[]
 /** Which duties the suite tries, and which other tests show the rest. */
 export function dutyTestTables(uses: readonly Use[]): string {
   const sorted = byTitle(uses)
-  const overview = sorted.map(({ title, duties }) => [
-    title,
-    ...names.map((name) => markOf(duties[name])),
-  ])
+  const overview = sorted.map(({ title, duties }) => {
+    const marked = (mark: string) => {
+      const found = names.filter((name) => markOf(duties[name]) === mark)
+      if (found.length === names.length) return 'all'
+      return found.map((name) => dutyTitles[name]).join(', ')
+    }
+    return [title, marked('cited'), marked('needless'), marked('missing')]
+  })
+  const isExcepted = ([, ...cells]: readonly string[]) => cells.some((cell) => cell !== '')
+  const whole = overview.filter((row) => !isExcepted(row)).map(([title]) => title)
   return [
-    `## What is tried\n\n${table(['Feature', ...Object.values(dutyTitles)], overview)}`,
+    `## What is tried\n\nThe suite tries every duty of these: ${whole.join('; ')}.\nOf the others, it tries all but the following.\n\n${table(['Feature', 'Cited', 'Does not apply', 'Missing'], overview.filter(isExcepted))}`,
     `## Cited tests\n\n${table(['Feature', 'Duty', 'Test'], sorted.flatMap(citationRows))}`,
   ].join('\n')
 }
@@ -45,9 +49,16 @@ function citationRows({ title, duties }: Use): string[][] {
   })
 }
 
-function storeRow(feature: string, store: FeatureStore): string[] {
-  const saved = store.save === 'never' ? 'left out' : 'saved'
-  return [`\`${feature}\``, `\`${store.path}\``, writers[store.writers], saved, store.restore]
+/** Stores that are treated alike share a row. */
+function storeRows(feature: string, stores: readonly FeatureStore[]): string[][] {
+  const groups = Map.groupBy(stores, ({ writers: who, save, restore }) =>
+    [writers[who], save === 'never' ? 'left out' : 'saved', restore].join('|'),
+  )
+  return [...groups].map(([cells, group]) => [
+    `\`${feature}\``,
+    group.map(({ path }) => `\`${path}\``).join(', '),
+    ...cells.split('|'),
+  ])
 }
 
 /** Duties with the same words share a row. */
@@ -59,8 +70,8 @@ function section({ title, duties }: Use): string {
 }
 
 function markOf(cell: Cell): string {
-  if ('missing' in cell) return '**missing**'
-  if ('doesNotApply' in cell) return '–'
+  if ('missing' in cell) return 'missing'
+  if ('doesNotApply' in cell) return 'needless'
   return 'shownBy' in cell ? 'cited' : 'tried'
 }
 
