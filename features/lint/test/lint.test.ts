@@ -139,8 +139,8 @@ test(
   },
 )
 
-test('the guide lists every rule', slow, () => {
-  const guide = readFileSync(join(root, 'docs/guides/lint.md'), 'utf8')
+test('the reference lists every rule', slow, () => {
+  const page = readFileSync(join(root, 'docs/reference/lint-rules.md'), 'utf8')
   for (const { id, severity, summary } of lintRules)
-    assert.ok(guide.includes(`| \`${id}\` | ${severity} | ${summary} |`), id)
+    assert.ok(page.includes(`| \`${id}\` | ${severity} | ${summary} |`), id)
 })
