@@ -7,6 +7,8 @@ import { type DutyName, dutyTitles, type Use } from '@myelin/fixtures/duties/use
 type Cell = Use['duties'][DutyName]
 
 const names = Object.keys(dutyTitles) as DutyName[]
+/** What most features do about a second process. The page says it once. */
+const usualText = 'Commands use the running agent. A program is refused.'
 const writers = { one: 'one', 'own lock': 'one', several: 'several' } as const
 
 /** What happens to each feature and to its stores. */
@@ -14,6 +16,7 @@ export function dutyTables(features: readonly AnyFeature[], uses: readonly Use[]
   const stores = features.flatMap(({ name, stores = [] }) => storeRows(name, stores))
   return [
     `## Stores\n\n${table(['Feature', 'In the home', 'Writers', 'Backup', 'After a restore'], stores)}`,
+    `Unless the section of a feature says otherwise, this holds for a second process: ${usualText}\n`,
     ...byTitle(uses).map(section),
   ].join('\n')
 }
@@ -63,7 +66,8 @@ function storeRows(feature: string, stores: readonly FeatureStore[]): string[][]
 
 /** Duties with the same words share a row. */
 function section({ title, duties }: Use): string {
-  const byText = [...Map.groupBy(names, (name) => textOf(duties[name]))]
+  const unusual = names.filter((name) => textOf(duties[name]) !== usualText)
+  const byText = [...Map.groupBy(unusual, (name) => textOf(duties[name]))]
   const rows = byText.map(([text, all]) => [all.map((name) => dutyTitles[name]).join(', '), text])
   const body = rows.length === 1 ? `${rows[0]?.[1]}\n` : table(['Duty', 'What happens'], rows)
   return `## ${title}\n\n${body}`
