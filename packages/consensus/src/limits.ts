@@ -13,6 +13,8 @@ export const entryBytesMax = 8 * mib
 
 /** Bytes of the proposals of one turn that enter the log together. */
 export const proposalGroupBytesMax = 256 * kib
+/** With so many of a member's proposals in flight, further ones wait a moment for each other. */
+export const gatherFromProposals = 64
 
 /** Bytes of a proposal above which it is large, and smaller ones may pass it. */
 export const largeProposalBytes = 64 * kib

@@ -6,7 +6,7 @@ import { emptyBytes, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { VirtualClock } from '@myelin/testkit'
 import { type Message, memoryStorage, Replica, type ReplicaStorage } from '../src/index.ts'
-import { commitNoticeMs, proposalGroupBytesMax } from '../src/limits.ts'
+import { commitNoticeMs, gatherFromProposals, proposalGroupBytesMax } from '../src/limits.ts'
 
 const members = ['a', 'b', 'c']
 
@@ -83,4 +83,20 @@ test('a leader that closes tells its followers what is committed', async () => {
   await leader[Symbol.asyncDispose]()
   await clock.advance(0)
   assert.equal(follower.status.applied, leader.status.applied)
+})
+
+test('while many proposals are in flight, those of several turns share a message and a sync', async () => {
+  const { clock, spent, leader } = await quietCluster()
+  const propose = () => leader.propose(Uint8Array.of(1))
+  const proposals = Array.from({ length: gatherFromProposals }, propose)
+  // The first ones leave in this turn, and each later one stands for the calls of one connection.
+  for (let turn = 0; turn < 3; turn += 1) {
+    await Promise.resolve()
+    proposals.push(propose())
+  }
+  await clock.advance(0)
+  await Promise.all(proposals)
+  const appends = spent.messages.flatMap((one) => (one.kind === 'append' ? [one.entries.length] : []))
+  assert.deepEqual(appends, [gatherFromProposals, gatherFromProposals, 3, 3])
+  assert.equal(spent.saves, 2 * members.length)
 })

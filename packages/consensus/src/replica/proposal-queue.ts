@@ -9,7 +9,10 @@ export class ProposalQueue {
   /** Of the last group. */
   #bytes = 0
 
+  size = 0
+
   add(content: EntryContent): void {
+    this.size += 1
     const bytes = entryBytes({ content })
     const last = this.#groups.at(-1)
     if (last !== undefined && this.#bytes + bytes <= proposalGroupBytesMax) {
@@ -25,6 +28,7 @@ export class ProposalQueue {
   take(): readonly (readonly EntryContent[])[] {
     const groups = this.#groups
     this.#groups = []
+    this.size = 0
     return groups
   }
 }

@@ -148,7 +148,7 @@ export class Replica implements AsyncDisposable {
   /** Lets another voter lead. */
   transfer(to: NodeId): void {
     // A leader that is handing over takes no proposals.
-    this.#requests.flush()
+    this.#requests.flush(true)
     this.#node.transfer(to)
     this.#driver.pump()
   }

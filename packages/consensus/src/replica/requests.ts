@@ -4,6 +4,7 @@
 import { emptyBytes, hexEncode, type Random } from '@myelin/base'
 import {
   entryBytesMax,
+  gatherFromProposals,
   largeProposalBytes,
   proposalBytesMin,
   repeatBytesPerTick,
@@ -40,6 +41,8 @@ interface Waiting {
   repeats: number
 }
 
+const idsDrawn = 64
+
 export const commandBytesMax = entryBytesMax - proposalIdBytes
 
 export class Requests {
@@ -56,6 +59,9 @@ export class Requests {
   #transferTick = Number.NEGATIVE_INFINITY
   /** The term whose leader was asked for everything that waits. */
   #askedTerm = 0
+  #isFlushPlanned = false
+  /** Random bytes for the ids of the next requests. */
+  #ids: Uint8Array = emptyBytes
 
   constructor(parts: RequestsParts) {
     this.#parts = parts
@@ -91,8 +97,8 @@ export class Requests {
     }
   }
 
-  /** Gives the core what was proposed since the last turn. */
-  flush(): void {
+  /** Gives the core what was proposed since the last turn. Unless it is urgent, it may wait for more. */
+  flush(isUrgent = false): void {
     const { node } = this.#parts
     // What waits for a decision was made without a leader, or the one before may have lost it.
     if (node.leader !== undefined && node.term !== this.#askedTerm) {
@@ -102,7 +108,8 @@ export class Requests {
       for (const waiting of this.#underWay.values()) this.#ask(waiting, 0)
     }
     for (const waiting of this.#window.admitted()) this.#ask(waiting, 0)
-    for (const contents of this.#queue.take()) node.propose(resolveContents(contents, this.#parts))
+    if (isUrgent || !this.#isGathering())
+      for (const contents of this.#queue.take()) node.propose(resolveContents(contents, this.#parts))
   }
 
   /** A large proposal that a follower repeats, because its entry is still on the way there. */
@@ -145,7 +152,28 @@ export class Requests {
 
   /** Writes an id at the beginning of the bytes. A member that could guess it could use it up. */
   #newId(target: Uint8Array): string {
-    return hexEncode(this.#parts.random.fill(target.subarray(0, proposalIdBytes)))
+    if (this.#ids.length === 0)
+      this.#ids = this.#parts.random.fill(new Uint8Array(idsDrawn * proposalIdBytes))
+    const id = this.#ids.subarray(0, proposalIdBytes)
+    this.#ids = this.#ids.subarray(proposalIdBytes)
+    target.set(id)
+    return hexEncode(id)
+  }
+
+  /**
+   * While many proposals are in flight, new ones wait for the next timer. So those of all connections
+   * share a message to each member and a sync, and not only those of one connection.
+   */
+  #isGathering(): boolean {
+    const queued = this.#queue.size
+    if (queued === 0 || this.#underWay.size - queued < gatherFromProposals) return false
+    if (!this.#isFlushPlanned)
+      this.#parts.driver.later(() => {
+        this.#isFlushPlanned = false
+        this.flush(true)
+      })
+    this.#isFlushPlanned = true
+    return true
   }
 
   async #wait(id: string, command: Uint8Array, signal: AbortSignal | undefined) {
