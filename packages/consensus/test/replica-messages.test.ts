@@ -96,7 +96,9 @@ test('while many proposals are in flight, those of several turns share a message
   }
   await clock.advance(0)
   await Promise.all(proposals)
-  const appends = spent.messages.flatMap((one) => (one.kind === 'append' ? [one.entries.length] : []))
+  const appends = spent.messages.flatMap((one) =>
+    one.kind === 'append' ? [one.entries.length] : [],
+  )
   assert.deepEqual(appends, [gatherFromProposals, gatherFromProposals, 3, 3])
   assert.equal(spent.saves, 2 * members.length)
 })

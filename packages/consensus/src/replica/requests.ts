@@ -109,7 +109,8 @@ export class Requests {
     }
     for (const waiting of this.#window.admitted()) this.#ask(waiting, 0)
     if (isUrgent || !this.#isGathering())
-      for (const contents of this.#queue.take()) node.propose(resolveContents(contents, this.#parts))
+      for (const contents of this.#queue.take())
+        node.propose(resolveContents(contents, this.#parts))
   }
 
   /** A large proposal that a follower repeats, because its entry is still on the way there. */
