@@ -49,7 +49,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   ],
   'features/stages': ['\\bstages: [{tf]', command('stage', 'list'), 'stage-list'],
   'features/tables': [],
-  'features/threshold': ['threshold', command('ca', 'approve', 'members', 'reshare')],
+  'features/threshold': ['threshold', command('ca', 'approve', 'members', 'replicate', 'reshare')],
   'features/topics': [word('retain(?:ed)?'), command('topic'), '\\btopics: [{tf]'],
   'features/vault': ['vault'],
   'integrations/attestation': ['attest', 'evidence'],

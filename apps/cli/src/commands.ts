@@ -57,6 +57,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   'ca sign-csr': async () => (await import('./commands/ca/sign-csr.ts')).caSignCsr,
   'ca renew': async () => (await import('./commands/ca/renew.ts')).caRenew,
   'ca recover': async () => (await import('./commands/ca/recover.ts')).caRecover,
+  'ca replicate': async () => (await import('./commands/ca/replicate.ts')).caReplicate,
   'ca reshare': async () => (await import('./commands/ca/reshare.ts')).caReshare,
   'ca revoke': async () => (await import('./commands/ca/revoke.ts')).caRevoke,
   'ca retire': async () => (await import('./commands/ca/retire.ts')).caRetire,

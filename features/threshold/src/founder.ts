@@ -1,5 +1,6 @@
 // What the founder of an authority does beyond being a member: it collects approvals, and leads the
-// rounds. It learns no secret by that. The methods throw `Refusal`.
+// rounds. It learns no secret by that. With a replicated register, any member can do this. The methods
+// throw `Refusal`.
 
 import { type Charter, type Grounds, type Proposal, requestId } from '@myelin/authority/members'
 import { base64urlEncode, hexEncode } from '@myelin/base'
@@ -33,10 +34,15 @@ export class Founder {
     const id = requestId(written)
     const charter = request.kind === 'authority' ? request : this.#member.charterOf(authority)
     const { members, threshold } = charter
-    insist(members[0] === parts.self, 'not_founder')
+    const isReplication = request.kind === 'replication'
+    const mayPropose =
+      request.kind === 'authority'
+        ? members[0] === parts.self
+        : parts.ledger.mayCoordinate(parts.self)
+    insist(isReplication || mayPropose, 'not_founder')
     await approvals.approve(id, request)
-    // Every member takes part in the generation of a key.
-    const needed = 'settings' in request ? members.length : threshold
+    // Every member takes part in the generation of a key, and has to sign for other coordinators.
+    const needed = 'settings' in request || isReplication ? members.length : threshold
     const failures: Failures = new Map()
     const approved = await this.#firstOf(members, { needed, failures }, async (agent) => {
       const { isApproved } = await ask(agent, { kind: 'propose', request: written })
@@ -129,12 +135,21 @@ export class Founder {
       insist(isFrostCommitment(commitmentOf(commitment)), 'commitment_invalid')
       return commitment
     }
-    const own = await commit(parts.self)
-    const others = members.filter((agent) => agent !== parts.self && !left.has(agent))
     const failures = new Map(left)
-    const theirs = await this.#firstOf(others, { needed: threshold - 1, failures }, commit)
-    if (theirs.length < threshold - 1) throw this.#refusal(failures)
-    return [own, ...theirs].sort((a, b) => a.member - b.member)
+    const own: Commitment[] = []
+    try {
+      own.push(await commit(parts.self))
+    } catch (error) {
+      // The others may have approved a token that was created at one of them.
+      const isUnapproved = error instanceof Refusal && error.fault === 'not_approved'
+      if (!isUnapproved || !parts.ledger.isReplicated) throw error
+      failures.set(parts.self, error)
+    }
+    const others = members.filter((agent) => agent !== parts.self && !left.has(agent))
+    const needed = threshold - own.length
+    const theirs = await this.#firstOf(others, { needed, failures }, commit)
+    if (theirs.length < needed) throw this.#refusal(failures)
+    return [...own, ...theirs].sort((a, b) => a.member - b.member)
   }
 
   async #askAll<Kind extends CallKind>(members: readonly string[], call: CallOf<Kind>) {

@@ -57,6 +57,8 @@ export interface LedgerState {
   readonly distrusted: string[]
   /** True from a restore until the member has caught up. */
   isRestored?: boolean
+  /** True if a restore has voided the approval of a replicated register. */
+  wasReplicated?: boolean
 }
 
 interface LedgerPlace {
@@ -90,6 +92,17 @@ export class Ledger {
     return (
       this.state.pending !== undefined || Object.values(this.state.keys).some((key) => key.isInUse)
     )
+  }
+
+  /** Whether the operator has approved a replicated register. */
+  get isReplicated(): boolean {
+    return approvesReplication(this.state)
+  }
+
+  /** Whether the agent may propose requests, and lead key generation and signing. */
+  mayCoordinate(agent: string): boolean {
+    const index = this.state.authority?.charter.members.indexOf(agent) ?? -1
+    return index === 0 || (index > 0 && this.isReplicated)
   }
 
   /** Whether the operator has approved this agent as a member. */
@@ -164,7 +177,12 @@ export class Ledger {
 export async function markRestored(store: Store): Promise<void> {
   const state = await readState(store)
   const pending = state.pending && { ...state.pending, approvals: {} }
-  await store.put(ledgerName, encodeJson({ ...state, pending, approvals: {}, isRestored: true }))
+  const marks = { isRestored: true, ...(approvesReplication(state) && { wasReplicated: true }) }
+  await store.put(ledgerName, encodeJson({ ...state, pending, approvals: {}, ...marks }))
+}
+
+function approvesReplication({ approvals }: LedgerState): boolean {
+  return Object.values(approvals).some(({ request }) => request.kind === 'replication')
 }
 
 async function readState(store: Store): Promise<LedgerState> {

@@ -36,3 +36,12 @@ export const probeMs = 1000
 export const probeKeptMs = 5000
 /** Probes repeat a handshake that a certificate has failed at growing intervals, because many raise an alarm. */
 export const refusedProbeMsMax = 120_000
+/** PBFT tolerates one faulty member from this many on. */
+export const clusterMembersMin = 4
+/** A page of the log of a replicated register ends after this many blocks, or this many bytes. */
+export const pageBlocksMax = 1000
+export const pageBytesMax = 4 * mib
+/** Blocks that a member deletes concurrently after a snapshot. */
+export const deletesAtOnceMax = 64
+/** An overwritten log goes on this much later, which is more than any other replica is ahead. */
+export const indexesSkipped = 1_000_000

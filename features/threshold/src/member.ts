@@ -141,7 +141,10 @@ export class Member implements Disposable {
     // So many include another signer of each list that this member has signed. The founder is one,
     // but may lie, so it counts only where it may be the only one.
     const witnesses = remembering.filter((agent) => threshold === 2 || agent !== members[0])
-    if (witnesses.length > members.length - threshold) this.resume()
+    // With a replicated register, that may be any member, so one more has to answer.
+    const hasCoordinators = threshold > 2 && (ledger.state.wasReplicated || ledger.isReplicated)
+    const count = hasCoordinators ? remembering.length - 1 : witnesses.length
+    if (count > members.length - threshold) this.resume()
     await ledger.durable()
     return heard
   }
@@ -181,14 +184,14 @@ export class Member implements Disposable {
     if (call.kind === 'news')
       return { ...newsOf(ledger, clock.wallMs()), isRestored: ledger.state.isRestored }
     if (call.kind === 'end-recovery') {
-      insist(caller === 1, 'not_founder')
+      insist(ledger.mayCoordinate(from), 'not_founder')
       this.approvals.endRecovery()
       return {}
     }
     const { round } = call
     if (call.kind === 'secret')
       return { secret: this.#generations.get(round).secretFor(caller, call.digest) }
-    insist(caller === 1, 'not_founder')
+    insist(ledger.mayCoordinate(from), 'not_founder')
     switch (call.kind) {
       case 'deal': {
         const parts = {
@@ -228,7 +231,9 @@ export class Member implements Disposable {
       insist(isApproved || (request.members.includes(self) && isTrusted(from)), 'member_unknown')
       insist(isApproved || !ledger.hasKeyInUse, 'authority_exists')
     } else {
-      insist(this.charterOf(call.authority).members[0] === from, 'not_founder')
+      const { members } = this.charterOf(call.authority)
+      const isForAll = request.kind === 'replication' && members.includes(from)
+      insist(isForAll || ledger.mayCoordinate(from), 'not_founder')
       insist(call.sharing === ledger.state.authority?.sharing?.digest, 'members_changed')
     }
     if (!isApproved && this.approvals.show({ id, from, request }))

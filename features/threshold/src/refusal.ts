@@ -6,6 +6,9 @@ export const quorumAdvice = 'start more members, or restore a lost one from its 
 const joinAdvice =
   'each member has to reach each other one; run "myelin invite" at one and "myelin join" at the other, then repeat this command'
 
+const overwriteAdvice =
+  'run "myelin ca replicate --overwrite" at the member with the newest replica'
+
 const advice = {
   member_absent:
     'a member does not answer; start its agent and check that it trusts the others; a threshold of members can replace a lost one with "myelin ca reshare --members NAMES"',
@@ -20,7 +23,8 @@ const advice = {
     'fewer members than the threshold can pass on their shares; start or restore another one, and see "myelin ca members" there',
   key_lost:
     'too few members have a share of one issuer; compare "myelin ca members" at each, and give that issuer up with "myelin ca revoke LABEL --yes"',
-  not_founder: 'only the founder of the authority can ask for this',
+  not_founder:
+    'only the founder of the authority can ask for this, unless all members have approved "myelin ca replicate"',
   authority_unknown: 'the agent is no member of this authority',
   authority_exists:
     'an agent can be a member of one authority; "myelin end threshold" deletes its shares for good',
@@ -53,6 +57,21 @@ const advice = {
   key_share_invalid: 'a member has sent a wrong share of a key',
   commitment_invalid: 'a member has sent a wrong commitment',
   share_invalid: 'a member has sent a wrong share of a signature',
+  members_too_few:
+    'a replicated register needs at least four members; add some with "myelin ca reshare --members NAMES"',
+  cluster_missing:
+    'a replicated register needs a Byzantine cluster of the members; start it at each of them, after "myelin cluster leave" if one is in another cluster',
+  cluster_differs:
+    'the cluster has to consist of exactly the members; change it with "myelin cluster add" and "myelin cluster remove"',
+  cluster_unavailable:
+    'the cluster that holds the register cannot decide; see "myelin cluster status"',
+  cluster_full:
+    'the cluster has no room for the register; delete other values with "myelin cluster delete"',
+  register_replicated:
+    'the cluster has a later register than this folder; move the folder away, and run "myelin ca replicate"',
+  register_missing: `the cluster has no register; repeat an interrupted "myelin ca replicate", or else ${overwriteAdvice}`,
+  register_damaged: `a block of the register in the cluster is missing or altered; ${overwriteAdvice}`,
+  register_diverged: `the register in the cluster lacks changes that this replica has; ${overwriteAdvice}`,
 } as const
 
 export type Fault = keyof typeof advice

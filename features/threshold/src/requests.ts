@@ -79,6 +79,7 @@ const requestForm = byKind<MemberRequest>({
   token: { ...once, grant },
   certificate: { ...once, grant, key: hash },
   server: { grant },
+  replication: {},
 })
 
 /** Throws `request_malformed` or `request_expired`. */
@@ -101,6 +102,7 @@ function isCoherent(request: MemberRequest): boolean {
     const { before, members, threshold } = request
     return isCoherent(before.charter) && isCoherent({ ...before.charter, members, threshold })
   }
+  if (request.kind === 'replication') return true
   if (request.kind === 'recovery') return request.sinceMs < request.expiresMs
   if (request.kind === 'issuer') {
     const { profile, parent } = request.settings
@@ -150,7 +152,7 @@ export function describe(request: MemberRequest, nameOf: (agent: string) => stri
         ...request.members.map((agent, at) => [title(agent, at), named(agent)]),
         ...leaving.map((agent) => ['leaves', named(agent)]),
         ['subject', JSON.stringify(charter.settings.subject)],
-        ['approvals', 'new members take over those of issuers, servers and recovery'],
+        ['approvals', 'new members take over those of issuers, servers, recovery and replication'],
       ]
     }
     case 'recovery':
@@ -158,6 +160,11 @@ export function describe(request: MemberRequest, nameOf: (agent: string) => stri
         ['asks for', 'renewals of certificates that have expired, or whose issuer is revoked'],
         ['expired after', new Date(request.sinceMs).toISOString()],
         ['ends', new Date(request.expiresMs).toISOString()],
+      ]
+    case 'replication':
+      return [
+        ['asks for', 'the register in the cluster of the members'],
+        ['allows', 'every member to do what the founder does, such as to revoke any certificate'],
       ]
     case 'issuer':
       return [

@@ -1,7 +1,7 @@
 // Members in one process, with a real authority at the first of them. Tests can change what travels.
 
 import assert from 'node:assert/strict'
-import { CertificateAuthority } from '@myelin/authority'
+import { type AuthorityAudit, CertificateAuthority } from '@myelin/authority'
 import type { MemberLink } from '@myelin/authority/members'
 import { silentLogger, utf8Decode } from '@myelin/base'
 import { memoryStore, systemRandom as random, systemClock } from '@myelin/base/system'
@@ -10,9 +10,11 @@ import { charterOf, rootSettings } from '@myelin/fixtures/certificates/threshold
 import { agentIdOf, fileKeys } from '@myelin/identity'
 import { encodeJson } from '../src/calls.ts'
 import { thresholdControl } from '../src/feature/control.ts'
+import { RegisterCluster } from '../src/feature/register-cluster.ts'
 import { Founder } from '../src/founder.ts'
 import { Ledger } from '../src/ledger.ts'
 import { Member } from '../src/member.ts'
+import { MemoryCluster } from './memory-cluster.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: a liar changes any field.
 type Json = Record<string, any>
@@ -44,6 +46,7 @@ export class Council implements Disposable {
   readonly clock = { ...systemClock, wallMs: () => Date.now() + this.aheadMs }
   readonly stores = new Map<string, ReturnType<typeof memoryStore>>()
   readonly charter: ReturnType<typeof charterOf>
+  readonly cluster = new MemoryCluster()
   /** The member through which the authority signs. */
   founderName = 'ann'
   readonly #founders = new Map<string, Founder>()
@@ -126,32 +129,44 @@ export class Council implements Disposable {
     return jsonOf(await this.member(to).answer(this.#ids.get(from) ?? from, bytes))
   }
 
-  async propose(request: string) {
-    await this.founder.propose(this.charter.authority, request)
+  async propose(request: string, name = this.founderName) {
+    const founder = this.#founders.get(name) as Founder
+    await founder.propose(this.charter.authority, request)
     await this.#approveAll()
-    return await this.founder.propose(this.charter.authority, request)
+    return await founder.propose(this.charter.authority, request)
   }
 
   /** Calls a control method, as a command of the operator does. */
   async control(name: string, method: string, params: Json): Promise<Json> {
-    const slot = {
-      open: async () => ({ member: this.member(name), founder: this.#founders.get(name) }),
-    }
+    const member = this.member(name)
+    const register = new RegisterCluster(member, this.cluster)
+    const slot = { open: async () => ({ member, founder: this.#founders.get(name), register }) }
     return await (thresholdControl.calls as Json)[method](params, { slot })
   }
 
-  openAuthority(path = ':memory:'): Promise<CertificateAuthority> {
+  /** The default is the present founder. */
+  linkOf(name?: string): MemberLink {
     const call = async (method: string, params: Json) => {
       if (method === 'threshold-propose') {
-        const proposal = await this.propose(params.request)
-        assert.deepEqual(proposal.approved.length >= proposal.needed, true)
+        const proposal = await this.propose(params.request, name)
+        // A member that makes a replica does not wait for the others.
+        if (!params.request.includes('"replication"'))
+          assert.deepEqual(proposal.approved.length >= proposal.needed, true)
         return proposal
       }
-      return await this.control(this.founderName, method, params)
+      return await this.control(name ?? this.founderName, method, params)
     }
-    const members = { authority: this.charter.authority, call } as MemberLink
+    return { authority: this.charter.authority, call } as MemberLink
+  }
+
+  openAuthority(
+    path = ':memory:',
+    name?: string,
+    audit?: AuthorityAudit,
+  ): Promise<CertificateAuthority> {
+    const members = this.linkOf(name)
     const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random })
-    return CertificateAuthority.open({ path, keys, members, clock: this.clock })
+    return CertificateAuthority.open({ path, keys, members, audit, clock: this.clock })
   }
 
   async #approveAll(): Promise<void> {

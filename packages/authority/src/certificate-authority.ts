@@ -121,13 +121,6 @@ export class CertificateAuthority implements Disposable {
     if (url !== undefined) checkUrl(url)
     // This throws if it is not a UUID.
     if (network !== undefined) networkUri(network)
-    await register.write(() => {
-      if (url !== undefined) register.set('url', url)
-      // From now on, all processes record their events, whether they hold the log or not.
-      if (audit !== undefined) register.set('audit', 'yes')
-      if (network !== undefined) register.set('network', network.toLowerCase())
-      else if (register.setting('network') === undefined) register.set('network', randomUUID())
-    })
     const outbox = new AuditOutbox({
       register,
       clock,
@@ -139,6 +132,15 @@ export class CertificateAuthority implements Disposable {
     const members =
       options.members &&
       new (await import('./members/authority-members.ts')).AuthorityMembers(options.members, own)
+    // A replica has its settings, and opens even while its cluster does not answer.
+    if (!register.isReplicated || (url ?? network) !== undefined)
+      await register.write(() => {
+        if (url !== undefined) register.set('url', url)
+        // From now on, all processes record their events, whether they hold the log or not.
+        if (audit !== undefined) register.set('audit', 'yes')
+        if (network !== undefined) register.set('network', network.toLowerCase())
+        else if (register.setting('network') === undefined) register.set('network', randomUUID())
+      })
     const shared = { ...own, keys: members?.keys ?? keys, members }
     const issuers = new IssuerTable(shared)
     const lists = new ListPublisher(shared)
@@ -285,7 +287,8 @@ export class CertificateAuthority implements Disposable {
    * it every minute.
    */
   async maintain(): Promise<void> {
-    const { clock, members } = this.parts
+    const { clock, members, register } = this.parts
+    await register.catchUp()
     // Members need the bundle before the list that revokes their issuer. A failure comes again below.
     if (members !== undefined) await this.bundles.refresh().catch(() => {})
     for (const issuer of await renewIssuers(this.parts)) await this.#publish(issuer)

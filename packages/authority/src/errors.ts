@@ -20,7 +20,7 @@ export class MembersError extends AuthorityError {
   readonly fault: string
 
   constructor({ fault, says }: { readonly fault: string; readonly says: string }, cause?: unknown) {
-    const isPassing = /^member_(?:absent|busy|restored)$/.test(fault)
+    const isPassing = /^(?:member_(?:absent|busy|restored)|cluster_unavailable)$/.test(fault)
     const kind = isPassing ? 'recoverable' : 'usage'
     super('AUTHORITY_MEMBERS', `${fault}: ${says}`, { kind, cause })
     this.fault = fault

@@ -163,3 +163,18 @@ export const clusterGrantsMsMax = 8000
 export const finalizedAgeMsMax = 2 * 3_600_000
 /** Size of an answer of the RPC server. A block lists the hashes of its transactions. */
 export const grantAnswerBytesMax = 2 ** 21
+
+/** Bytes of a block in the log of a replicated register. A value of a PBFT cluster has at most 1 MiB. */
+export const blockBytesMax = 1_000_000
+/** A snapshot is due when the blocks after the last one are longer than that, and than this. */
+export const tailBytesMin = 2 * 1_048_576
+/** A snapshot has this many of the newest certificates, and all that expired within this time, in ms. */
+export const snapshotCertificatesMin = 10_000
+export const snapshotExpiredMs = 30 * dayMs
+/** How long a process waits after a snapshot has not fitted into the cluster, in ms. */
+export const snapshotRetryMs = 60 * minuteMs
+/** How often a transaction runs if other members keep being faster, and the delays in between. */
+export const commitAttemptsMax = 30
+export const commitBackoff = { firstMs: 20, maxMs: 1000 }
+/** How often a server asks its member for the changes of the others, in ms. */
+export const replicaPollMs = 500

@@ -1,6 +1,7 @@
 // The warnings of "myelin ca show", each with the step that helps.
 
 import type { AuthorityWarning, CertificateAuthority } from '@myelin/authority'
+import { describeError } from '@myelin/base'
 import { printable, timeLeft } from '@myelin/command'
 import { readPlace } from './authority-members.ts'
 import { holdersText } from './lapsed-holders.ts'
@@ -49,6 +50,17 @@ export function* lapseTexts(
     yield `${holdersText([...covered])} may renew, but did not yet; that takes the running agent and "myelin ca serve", or "myelin ca renew" for a file`
   else if (window !== undefined)
     yield `lapsed certificates are renewed until ${new Date(window.expiresMs).toISOString()}; to stop that, run "myelin ca recover --end"`
+}
+
+/** Brings a replica up to date, and returns a warning if that fails. */
+export async function replicaAdvice({ parts }: CertificateAuthority): Promise<string[]> {
+  try {
+    await parts.register.catchUp()
+    return []
+  } catch (error) {
+    const reason = printable(describeError(error))
+    return [`this replica may be out of date, and nothing can be issued or revoked here: ${reason}`]
+  }
 }
 
 /** Asks the members, if the authority has any. */

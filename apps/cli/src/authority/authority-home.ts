@@ -38,6 +38,8 @@ export interface AuthorityRequest extends Waiter {
    * in the register.
    */
   readonly holdsAudit?: boolean
+  /** Do not bring a replica up to date, which fails while its cluster has no quorum. */
+  readonly mayLag?: boolean
 }
 
 export interface OpenAuthority extends AsyncDisposable {
@@ -92,6 +94,11 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
     await audit?.[Symbol.asyncDispose]()
     await keys[Symbol.asyncDispose]()
   }
+  if (!request.mayLag)
+    await authority.parts.register.catchUp().catch(async (error: unknown) => {
+      await close()
+      throw error
+    })
   const isSealed = passphraseOf(environment) !== undefined
   const provider = authority.parts.keys.name
   return { authority, home, provider, isSealed, audit, [Symbol.asyncDispose]: close }

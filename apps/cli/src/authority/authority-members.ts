@@ -10,6 +10,11 @@ import type { Control } from '@myelin/node/control'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
 const fileName = 'members.json'
+/** The files that a failed command removes from a new folder, so that it can be repeated. */
+export const registerFiles: readonly string[] = [
+  fileName,
+  ...['', '-wal', '-shm'].map((end) => `register.sqlite${end}`),
+]
 
 interface Place {
   /** The id of the charter. */

@@ -18,6 +18,7 @@ import { membersMax, requestBytesMax } from '../limits.ts'
 import type { Member } from '../member.ts'
 import { insist, Refusal } from '../refusal.ts'
 import { describe, hasExpired, readRequest } from '../requests.ts'
+import { logMethods } from './log-methods.ts'
 import type { Membership } from './open.ts'
 
 export interface ShownRequest {
@@ -58,10 +59,15 @@ const calls: MethodCalls<ThresholdMethods, Call & { readonly running: Membership
     orRefusal(async () => ({
       publicKey: await founder.generate(await currentCharter(member, authority), label, request),
     })),
-  'threshold-sign': ({ authority, ...wanted }, { running: { founder, member } }) =>
-    orRefusal(async () => ({
-      signature: await founder.sign(await currentCharter(member, authority), wanted),
-    })),
+  'threshold-sign': (
+    { authority, isReplica, ...wanted },
+    { running: { founder, member, register } },
+  ) =>
+    orRefusal(async () => {
+      const charter = await currentCharter(member, authority)
+      if (!isReplica) await register.requireUnreplicated(authority)
+      return { signature: await founder.sign(charter, wanted) }
+    }),
   'threshold-end-recovery': ({ authority }, { running: { founder, member } }) =>
     orRefusal(async () => ({
       unconfirmed: await founder.endRecovery(await currentCharter(member, authority)),
@@ -72,6 +78,12 @@ const calls: MethodCalls<ThresholdMethods, Call & { readonly running: Membership
       if (isFresh) await member.catchUp({ believesAll: true })
       return newsOf(member.parts.ledger, member.parts.clock.wallMs())
     }),
+  'threshold-log-status': ({ authority }, { running }) =>
+    orRefusal(() => running.register.status(authority)),
+  'threshold-log-read': ({ authority, ...wanted }, { running }) =>
+    orRefusal(() => running.register.read(authority, wanted)),
+  'threshold-log-append': ({ authority, ...wanted }, { running }) =>
+    orRefusal(async () => ({ name: await running.register.append(authority, wanted) })),
   'threshold-plan': (wanted, { running }) => orRefusal(() => running.founder.changes.plan(wanted)),
   'threshold-reshare': ({ request }, { running: { founder, member } }) =>
     orRefusal(async () => {
@@ -120,7 +132,7 @@ export const thresholdMethods = {
   },
   'threshold-sign': {
     describes: 'Has the members sign a message together.',
-    params: { authority: hash, key: hash, message: base64, ...groundsChecks },
+    params: { authority: hash, key: hash, message: base64, isReplica: option, ...groundsChecks },
     result: objectOf<MemberMethods['threshold-sign']['result']>(),
   },
   'threshold-end-recovery': {
@@ -134,6 +146,7 @@ export const thresholdMethods = {
     params: { authority: hash, isFresh: flag },
     result: objectOf<MemberMethods['threshold-news']['result']>(),
   },
+  ...logMethods,
   'threshold-plan': {
     describes: 'Returns the request for a change of the members.',
     params: {

@@ -1,7 +1,8 @@
 // A member inside an agent, and what the agent asks of it.
 
 import { fileStore } from '@myelin/base/system'
-import type { AllDuties, FeatureHost, HealthLine, Restoring } from '@myelin/feature'
+import type { clusters } from '@myelin/cluster/feature'
+import type { AllDuties, HealthLine, HostOf, Restoring } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { Founder } from '../founder.ts'
 import { Ledger, markRestored } from '../ledger.ts'
@@ -9,10 +10,12 @@ import { revocationsMax } from '../limits.ts'
 import { Member } from '../member.ts'
 import { callType } from '../names.ts'
 import { Reachability } from './reachability.ts'
+import { RegisterCluster } from './register-cluster.ts'
 
 export interface Membership {
   readonly member: Member
   readonly founder: Founder
+  readonly register: RegisterCluster
 }
 
 export interface MemberCore {
@@ -26,7 +29,8 @@ export interface MemberCore {
 }
 
 export async function openMembership(
-  host: FeatureHost<object, MemberCore>,
+  host: HostOf<Record<never, never>, { readonly core: MemberCore }>,
+  clusterFeature: typeof clusters,
 ): Promise<Membership & AllDuties> {
   const { fabric, home, clock, random, logger } = host
   const ledger = await Ledger.open({ store: home.store, passphrase: home.passphrase, random })
@@ -46,7 +50,12 @@ export async function openMembership(
       )
     },
   })
-  const membership = { member, founder: new Founder(member) }
+  const { cluster } = host.use(clusterFeature).attached.members
+  const membership = {
+    member,
+    founder: new Founder(member),
+    register: new RegisterCluster(member, cluster),
+  }
   const reachability = new Reachability(member, host)
   host.handle<Uint8Array>(callType, ({ from, payload }) => member.answer(from, payload))
   return {
@@ -77,7 +86,7 @@ export async function restore({ folder }: Restoring): Promise<readonly string[]>
 }
 
 async function healthOf(
-  { member, founder }: Membership,
+  { member, founder, register }: Membership,
   reachability: Reachability,
 ): Promise<HealthLine[]> {
   const { ledger, nameOf } = member.parts
@@ -94,7 +103,7 @@ async function healthOf(
   if (isRestored) warn('restored', 'this member was restored, and has not heard from the others')
   if (pending || isUnconfirmed) warn('change', 'a change of the members is not finished')
   if (member.isOutdated) warn('change', 'the shares here are from before a change of the members')
-  lines.push(...(await reachability.lines(authority.charter)))
+  lines.push(...(await reachability.lines(authority.charter)), ...(await register.health()))
   for (const [agent, fault] of founder.troubles)
     if (members.includes(agent))
       warn('members', `the last signature with ${nameOf(agent)} has failed: ${fault}`)

@@ -12,7 +12,9 @@ import type { Issuer, IssuerSettings } from '../issuing/issuer.ts'
 import { IssuerTable } from '../issuing/issuer-table.ts'
 import type { SharedKeys } from '../issuing/shared-keys.ts'
 import { approvalWaitMs, serverBackoff, sharedAnswersMax, staleAttemptsMax } from '../limits.ts'
+import { RegisterReplica } from '../replica/register-replica.ts'
 import { keyFingerprint } from '../revocation/trust-bundle.ts'
+import { linkedLog } from './linked-log.ts'
 import { awaitApproval, callMembers } from './member-calls.ts'
 import type { Grant, Grounds, MemberLink, MemberNews, MemberRequest } from './member-link.ts'
 
@@ -33,6 +35,8 @@ export class AuthorityMembers implements SharedKeys {
     this.#link = link
     this.#parts = parts
     this.#issuers = new IssuerTable(parts)
+    const registerLog = linkedLog(link)
+    parts.register.attach((database) => new RegisterReplica(database, { ...parts, registerLog }))
     this.keys = {
       name: 'members',
       algorithms: ['ed25519'],
@@ -83,6 +87,7 @@ export class AuthorityMembers implements SharedKeys {
     if (this.#answers >= sharedAnswersMax) return undefined
     this.#answers += 1
     try {
+      await this.#parts.register.catchUp()
       return await this.inStep(work)
     } catch (error) {
       if (error instanceof MembersError) return undefined
@@ -182,7 +187,8 @@ export class AuthorityMembers implements SharedKeys {
   #keyOf(publicKey: Uint8Array, grounds: Grounds = {}): SigningKey {
     const key = keyFingerprint({ publicKey })
     const sign = async (bytes: Uint8Array) => {
-      const params = { key, message: base64urlEncode(bytes), ...grounds }
+      const replica = this.#parts.register.isReplicated && { isReplica: true }
+      const params = { key, message: base64urlEncode(bytes), ...grounds, ...replica }
       const { signature } = await callMembers(this.#link, 'threshold-sign', params)
       return base64urlDecode(signature) as Uint8Array
     }

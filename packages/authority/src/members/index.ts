@@ -11,6 +11,7 @@ export { checkUrl } from '../issuing/issuer-table.ts'
 export {
   altNamesMax,
   approvalWaitMs,
+  blockBytesMax,
   clockSkewMs,
   listLifetimeMs,
   ocspLifetimeMs,
@@ -26,6 +27,10 @@ export type {
   Grant,
   Grounds,
   KnownRevocation,
+  LogAppend,
+  LogPage,
+  LogRead,
+  LogStatus,
   MemberChange,
   MemberLink,
   MemberMethods,
@@ -36,3 +41,4 @@ export type {
   SharedSettings,
   Sharing,
 } from './member-link.ts'
+export { replicateRegister } from './replicate-register.ts'

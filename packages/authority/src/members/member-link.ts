@@ -40,7 +40,7 @@ interface Once {
 /** What the members of an authority agree on before it has a key. */
 export interface Charter extends Once {
   readonly kind: 'authority'
-  /** Agent ids. The first is the founder, which alone asks for signatures. */
+  /** Agent ids. The first is the founder, which alone asks for signatures unless the register is replicated. */
   readonly members: readonly string[]
   readonly threshold: number
   readonly url?: string | undefined
@@ -82,6 +82,8 @@ export type MemberRequest =
   | { readonly kind: 'recovery'; readonly sinceMs: number; readonly expiresMs: number }
   /** Any number of certificates for the HTTPS server of the authority. */
   | { readonly kind: 'server'; readonly grant: Grant }
+  /** The register in the cluster of the members, any of which may then do what the founder does. */
+  | { readonly kind: 'replication' }
 
 /** How far a request is. Members appear by their names. */
 export interface Proposal {
@@ -126,6 +128,46 @@ export interface MemberNews {
   readonly distrusted: readonly string[]
 }
 
+/** Asks for the blocks of a replicated register that follow `after`. */
+export interface LogRead {
+  readonly after?: string | undefined
+  /** The `next` of the page before. */
+  readonly from?: string | undefined
+  /** The member answers alone, and may lag. */
+  readonly isLocal: boolean
+}
+
+export interface LogPage {
+  /** The name of the first of the blocks. */
+  readonly head?: string
+  /** The newest first. */
+  readonly blocks: readonly string[]
+  /** The name of the block at which the next page begins, if there is one. */
+  readonly next?: string
+  /** Whether the oldest of the blocks begins a snapshot. */
+  readonly isSnapshot: boolean
+  /** The fingerprints of the keys of which the member has a share. */
+  readonly keys: readonly string[]
+}
+
+/** One block of a transaction, which the last one commits. */
+export interface LogAppend {
+  /** The head on which the transaction is based. */
+  readonly after?: string | undefined
+  /** The name of the block before. The first block of a snapshot has none. */
+  readonly previous?: string | undefined
+  readonly block: string
+  readonly isLast: boolean
+  /** The transaction is committed whatever the head is. */
+  readonly overwrites: boolean
+}
+
+export interface LogStatus extends Pick<LogPage, 'keys'> {
+  /** Whether the cluster has a register of this authority. */
+  readonly hasRegister: boolean
+  readonly isFounder: boolean
+}
+
 interface Call<Params, Result> {
   /** `authority` is the id of the charter. */
   readonly params: Params & { readonly authority: string }
@@ -142,13 +184,18 @@ export interface MemberMethods {
     { readonly publicKey: string }
   >
   readonly 'threshold-sign': Call<
-    Grounds & { readonly key: string; readonly message: string },
+    Grounds & { readonly key: string; readonly message: string; readonly isReplica?: boolean },
     { readonly signature: string }
   >
   /** Withdraws all approvals of recoveries. The result names the members that may still have one. */
   readonly 'threshold-end-recovery': Call<object, { readonly unconfirmed: readonly string[] }>
   /** With `isFresh`, the agent asks the other members first. */
   readonly 'threshold-news': Call<{ readonly isFresh: boolean }, MemberNews>
+  /** Refuses unless the cluster of the member has the register, or is fit to get it. */
+  readonly 'threshold-log-status': Call<object, LogStatus>
+  readonly 'threshold-log-read': Call<LogRead, LogPage>
+  /** The result has no name if another transaction was committed first. */
+  readonly 'threshold-log-append': Call<LogAppend, { readonly name?: string | undefined }>
 }
 
 /** The way from an authority to its members. */

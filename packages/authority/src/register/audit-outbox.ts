@@ -44,7 +44,7 @@ export class AuditOutbox {
   /** Call this inside `register.write`. */
   put(event: AuthorityEvent): void {
     const { kind, ...fields } = event
-    this.#log.log('info', kind, fields)
+    this.#register.afterCommit(() => this.#log.log('info', kind, fields))
     const isAudited = this.#audit !== undefined || this.#register.setting('audit') !== undefined
     if (!isAudited) return
     const sql = 'INSERT INTO events (at_ms, event) VALUES (?, ?)'
@@ -85,7 +85,7 @@ export class AuditOutbox {
       }
       this.#delivered = last
       const tidy = () => this.#register.run('DELETE FROM events WHERE id <= ?', last)
-      this.#register.write(tidy).catch(() => {})
+      this.#register.writeEvents(tidy).catch(() => {})
     }
   }
 }

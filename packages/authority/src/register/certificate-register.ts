@@ -2,14 +2,14 @@
 // trust bundles. Several processes may have it open. A change that has resolved survives a crash,
 // because the write-ahead log is synced at each commit.
 //
-// Changes within one turn of the event loop share a commit, and so one sync of the disk.
+// Changes within one turn of the event loop share a commit, and so one sync of the disk. A replicated
+// register commits them in the cluster of the authority's members first.
 
 import type { SQLInputValue } from 'node:sqlite'
-import { isError } from '@myelin/base'
 import type { CertificateProfileName, RevocationReason } from '@myelin/identity/x509'
 import { Database } from '@myelin/storage'
-import { AuthorityError } from '../errors.ts'
-import { storeBusyMs, writesPendingMax } from '../limits.ts'
+import { storeBusyMs } from '../limits.ts'
+import { type Replication, storeError, WriteQueue } from './write-queue.ts'
 
 const formatVersion = 1
 
@@ -84,19 +84,13 @@ export interface StoredCertificate extends RegisterEntry {
   readonly reason: RevocationReason | undefined
 }
 
-interface Change {
-  run(): unknown
-  resolve(value: unknown): void
-  reject(error: unknown): void
-}
-
 export class CertificateRegister implements Disposable {
   readonly #database: Database
-  #pending: Change[] = []
-  #commits = 0
+  readonly #writes: WriteQueue
 
   private constructor(database: Database) {
     this.#database = database
+    this.#writes = new WriteQueue(database)
   }
 
   /**
@@ -120,7 +114,29 @@ export class CertificateRegister implements Disposable {
   /** Changes with each change of the register, by this or another process. */
   get version(): string {
     // SQLite's number only counts the commits of other connections.
-    return `${this.get('PRAGMA data_version')?.data_version}.${this.#commits}`
+    return `${this.get('PRAGMA data_version')?.data_version}.${this.#writes.commits}`
+  }
+
+  /** Whether this is a replica of a register in the cluster of the authority's members. */
+  get isReplicated(): boolean {
+    return this.#writes.isReplicated
+  }
+
+  /** Tells this replica from those of other members. Undefined unless it is one. */
+  get replicaId(): string | undefined {
+    return this.isReplicated ? this.#writes.replication?.id : undefined
+  }
+
+  /** Sets the way to the cluster. It is used as soon as any process has replicated the register. */
+  attach<Made extends Replication>(make: (database: Database) => Made): Made {
+    const replication = make(this.#database)
+    this.#writes.replication = replication
+    return replication
+  }
+
+  /** Brings a replica up to date, and does nothing for another register. Throws `AUTHORITY_MEMBERS`. */
+  async catchUp(options?: { readonly isLocal?: boolean }): Promise<void> {
+    if (this.isReplicated) await this.#writes.replication?.catchUp(options)
   }
 
   get(sql: string, ...values: readonly SQLInputValue[]): Record<string, unknown> | undefined {
@@ -197,52 +213,26 @@ export class CertificateRegister implements Disposable {
   /**
    * Runs the change in a transaction. Resolves with its result when it is on disk. A change that
    * throws is undone alone. Throws `AUTHORITY_STORE` if the disk fails, and `AUTHORITY_BUSY` if too
-   * many changes are waiting.
+   * many changes are waiting. In a replica it may run several times, and only the last one counts.
    */
   write<Value>(change: () => Value): Promise<Value> {
-    const { promise, resolve, reject } = Promise.withResolvers<Value>()
-    if (this.#pending.length >= writesPendingMax) {
-      const message = `${writesPendingMax} changes are waiting for the disk; try again later`
-      reject(new AuthorityError('AUTHORITY_BUSY', message, { kind: 'recoverable' }))
-      return promise
-    }
-    if (this.#pending.length === 0) setImmediate(() => this.#commit())
-    this.#pending.push({ run: change, resolve: resolve as (value: unknown) => void, reject })
-    return promise
+    return this.#writes.add(change)
   }
 
-  /** Waiting changes are written first. */
+  /** The same for the events, which each replica has to itself. */
+  writeEvents<Value>(change: () => Value): Promise<Value> {
+    return this.#writes.add(change, { isLocal: true })
+  }
+
+  /** Call this inside `write`. The action runs once, if the change is committed. */
+  afterCommit(action: () => void): void {
+    this.#writes.afterCommit(action)
+  }
+
+  /** Waiting changes are written first, unless they need the cluster. */
   [Symbol.dispose](): void {
-    this.#commit()
+    this.#writes[Symbol.dispose]()
     this.#database[Symbol.dispose]()
-  }
-
-  #commit(): void {
-    const batch = this.#pending
-    this.#pending = []
-    if (batch.length === 0) return
-    let settle: (() => void)[]
-    try {
-      settle = this.#database.transaction(() => batch.map((change) => this.#attempt(change)))
-      this.#commits += 1
-    } catch (cause) {
-      const error = storeError('cannot write the register', cause)
-      for (const { reject } of batch) reject(error)
-      return
-    }
-    for (const tell of settle) tell()
-  }
-
-  #attempt({ run, resolve, reject }: Change): () => void {
-    this.#database.sqlite.exec('SAVEPOINT change')
-    try {
-      const value = run()
-      this.#database.sqlite.exec('RELEASE change')
-      return () => resolve(value)
-    } catch (error) {
-      this.#database.sqlite.exec('ROLLBACK TO change; RELEASE change')
-      return () => reject(error)
-    }
   }
 }
 
@@ -271,10 +261,4 @@ export function isDuplicate(error: unknown): boolean {
   const code = (error as { errcode?: unknown })?.errcode
   // SQLITE_CONSTRAINT_UNIQUE, SQLITE_CONSTRAINT_PRIMARYKEY
   return code === 2067 || code === 1555
-}
-
-function storeError(what: string, cause: unknown): AuthorityError {
-  const reason = isError(cause) ? ` (${cause.message})` : ''
-  const message = `${what}${reason}; check the disk and the permissions`
-  return new AuthorityError('AUTHORITY_STORE', message, { kind: 'recoverable', cause })
 }

@@ -27,6 +27,8 @@ export async function carryOverRevocations(path: string, original: string): Prom
   )
   if (known.length === 0)
     throw new Error(`${original} is of another authority; name the original with --after`)
+  // A replica learns all this from its cluster.
+  if (register.isReplicated) return { count: 0, doubts: [], notes: [] }
   return await register.write(() => {
     const settings = new Map(later.settings.map(([name, value]) => [`${name}`, `${value}`]))
     const carried = carryOverSettings(register, settings)

@@ -12,15 +12,19 @@ const numbersSkipped = 1_000_000
 /** Call this before the authority is opened for the first time. Throws `AUTHORITY_STORE`. */
 export async function renewRegister(path: string): Promise<void> {
   using register = CertificateRegister.open(path)
-  await register.write(() => {
-    register.run('UPDATE issuers SET list_number = list_number + ?', numbersSkipped)
-    // A list that contains fewer revocations than its issuer has is published again.
-    register.run('UPDATE lists SET revocations = -1')
-    register.run('DELETE FROM tokens WHERE serial IS NULL')
-    const newest = register.get('SELECT max(generation) AS newest FROM bundles')?.newest
-    register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
-    register.set('bundle', '')
-    // It may have been ended since.
-    register.set('recovery', '')
-  })
+  // A replica learns all this from its cluster.
+  if (!register.isReplicated) await register.write(() => skipUsedNumbers(register))
+}
+
+/** Call this inside `write`. */
+export function skipUsedNumbers(register: CertificateRegister): void {
+  register.run('UPDATE issuers SET list_number = list_number + ?', numbersSkipped)
+  // A list that contains fewer revocations than its issuer has is published again.
+  register.run('UPDATE lists SET revocations = -1')
+  register.run('DELETE FROM tokens WHERE serial IS NULL')
+  const newest = register.get('SELECT max(generation) AS newest FROM bundles')?.newest
+  register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
+  register.set('bundle', '')
+  // It may have been ended since.
+  register.set('recovery', '')
 }

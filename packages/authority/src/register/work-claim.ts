@@ -1,6 +1,6 @@
 // Makes sure that only one process does a task, such as creating the key of an issuer. The register
 // says which process does it. If that process dies, another one can take over at once, and if it
-// hangs, after a while.
+// hangs, after a while. The processes of other members cannot be seen, so their claims have to expire.
 
 import { randomUUID } from 'node:crypto'
 import { isProcessRunning, processStart } from '@myelin/base/system'
@@ -20,22 +20,23 @@ export function claimWork(
   nowMs: number,
 ): Promise<boolean> {
   return register.write(() => {
-    const [until = '0', pid = '0', id = '', start] =
+    const [until = '0', pid = '0', id = '', start, replica] =
       register.setting(nameOf(work))?.split(' ') ?? []
-    if (nowMs < Number(until) && isAlive(Number(pid), id, start)) return false
+    const { replicaId } = register
+    const isHeld = replica !== replicaId || isAlive(Number(pid), id, start)
+    if (nowMs < Number(until) && isHeld) return false
     const claim = randomUUID()
     own.add(claim)
-    register.set(
-      nameOf(work),
-      `${Math.floor(nowMs + makingMsMax)} ${process.pid} ${claim} ${processStart()}`,
-    )
+    const text = `${Math.floor(nowMs + makingMsMax)} ${process.pid} ${claim} ${processStart()}`
+    register.set(nameOf(work), replicaId === undefined ? text : `${text} ${replicaId}`)
     return true
   })
 }
 
 /** Call this inside `write`. */
 export function releaseWork(register: CertificateRegister, work: string): void {
-  own.delete(register.setting(nameOf(work))?.split(' ')[2] ?? '')
+  const claim = register.setting(nameOf(work))?.split(' ')[2] ?? ''
+  register.afterCommit(() => own.delete(claim))
   register.run('DELETE FROM settings WHERE name = ?', nameOf(work))
 }
 

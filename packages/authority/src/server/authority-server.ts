@@ -25,6 +25,7 @@ import { authorityMetrics } from './authority-metrics.ts'
 import { ContextRenewal } from './context-renewal.ts'
 import { enrolmentRoutes } from './enrolment-routes.ts'
 import { publicRoutes } from './public-routes.ts'
+import { ReplicaPoll } from './replica-poll.ts'
 import { RequestRates } from './request-rates.ts'
 import { handlerOf, type Routes, type StatusCounts } from './routes.ts'
 import { makeServerContext, type ServerContext } from './server-context.ts'
@@ -76,6 +77,7 @@ export class AuthorityServer implements AsyncDisposable {
   /** The names of all addresses together, because one name may lead to all of them. */
   readonly #names: readonly string[]
   readonly #isTrustedProxy: AuthorityServerOptions['isTrustedProxy']
+  readonly #replica: ReplicaPoll | undefined
   #renewal: ContextRenewal | undefined
   #desk: CredentialDesk | undefined
   #timer: Timer | undefined
@@ -86,6 +88,7 @@ export class AuthorityServer implements AsyncDisposable {
     this.#authority = authority
     this.#names = [...hostsOf(authority.url, https?.names ?? []), hostname()]
     this.#watch = new ChangeWatch(authority.parts.register, authority.parts.clock)
+    this.#replica = authority.parts.members && new ReplicaPoll(authority.parts)
   }
 
   /**
@@ -126,6 +129,7 @@ export class AuthorityServer implements AsyncDisposable {
     this.#isClosed = true
     this.#timer?.cancel()
     this.#renewal?.[Symbol.dispose]()
+    this.#replica?.[Symbol.dispose]()
     this.#watch[Symbol.dispose]()
     await Promise.all(this.#servers.map((server) => server[Symbol.asyncDispose]()))
     await this.#desk?.[Symbol.asyncDispose]()
@@ -149,7 +153,12 @@ export class AuthorityServer implements AsyncDisposable {
   }
 
   async #openEnrolment(address: EnrolmentAddress): Promise<void> {
-    const routes = enrolmentRoutes(this.#authority, this.#desk)
+    const answer = enrolmentRoutes(this.#authority, this.#desk)
+    const routes: Routes = async (request) => {
+      // Another member may have issued the client's certificate a moment ago.
+      await this.#replica?.poll()
+      return await answer(request)
+    }
     const make = async (isRepeated = false) => {
       // The issuer may need a successor first. The regular maintenance logs the failures.
       if (isRepeated) await this.#authority.maintain().catch(() => {})

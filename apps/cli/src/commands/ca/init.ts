@@ -23,7 +23,7 @@ import {
   openAuthority,
 } from '../../authority/authority-home.ts'
 import { authorityKeyOptions } from '../../authority/authority-keys.ts'
-import { foundAuthority } from '../../authority/authority-members.ts'
+import { foundAuthority, registerFiles } from '../../authority/authority-members.ts'
 import { keyReaders } from '../../keys/key-readers.ts'
 
 const dayMs = 86_400_000
@@ -115,11 +115,7 @@ export const caInit = defineCommand({
       const founder = { ...options, config: [] }
       await foundAuthority(home, { options: founder, environment, settings, output, signal })
       // A member may stop before the root exists, and a folder without one would block the next try.
-      for (const file of [
-        'members.json',
-        ...['', '-wal', '-shm'].map((end) => `register.sqlite${end}`),
-      ])
-        undo.defer(() => rm(join(home, file), { force: true }))
+      for (const file of registerFiles) undo.defer(() => rm(join(home, file), { force: true }))
     }
     await using opened = await openAuthority({
       options,

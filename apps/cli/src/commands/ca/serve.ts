@@ -75,6 +75,7 @@ export const caServe = defineCommand({
       signal,
       log,
       holdsAudit: true,
+      mayLag: true,
     })
     const { authority, home, audit } = opened
     if (options.grants !== undefined) await useGrants(authority, grants)

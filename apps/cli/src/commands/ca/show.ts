@@ -1,7 +1,12 @@
 // myelin ca show: lists issuers and certificates, and warns of those that expire soon.
 
 import { defineCommand, numberOption, printable, timeLeft } from '@myelin/command'
-import { lapseTexts, memberAdvice, warningText } from '../../authority/authority-advice.ts'
+import {
+  lapseTexts,
+  memberAdvice,
+  replicaAdvice,
+  warningText,
+} from '../../authority/authority-advice.ts'
 import { capabilityWords } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
 import { recoveryBackMs } from '../../authority/lapsed-holders.ts'
@@ -26,8 +31,9 @@ export const caShow = defineCommand({
   examples: ['myelin ca show', 'myelin ca show --issuer europe-1 --limit 100 --json'],
   run: async ({ options, environment, output }) => {
     const limit = numberOption('limit', options.limit, { min: 1, max: 100_000 }) ?? 20
-    await using opened = await openAuthority({ options, environment })
+    await using opened = await openAuthority({ options, environment, mayLag: true })
     const { authority } = opened
+    const lag = await replicaAdvice(authority)
     const { nameText } = await import('@myelin/identity/x509')
     const { capabilityText } = await import('@myelin/identity')
     const { hexEncode } = await import('@myelin/base')
@@ -44,7 +50,7 @@ export const caShow = defineCommand({
       notAfter: new Date(issuer.certificate.notAfterMs).toISOString(),
       state: stateOf(issuer, keys[i] ? authority.issuers.active(issuer.family)?.label : undefined, {
         nowMs,
-        canSign,
+        canSign: canSign && lag.length === 0,
       }),
       list: authority.lists.newest(issuer.label)?.number ?? null,
     }))
@@ -64,6 +70,7 @@ export const caShow = defineCommand({
     const grants = (await import('@myelin/authority')).grantSourceText(authority) ?? null
     const lapsed = authority.recovery.lapsed(nowMs - recoveryBackMs)
     const advice = [
+      ...lag,
       ...texts,
       ...warnings.map((warning) => warningText(authority, warning)),
       ...lapseTexts(authority, lapsed),
