@@ -1543,9 +1543,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'research',
     feature: 'Blockchain: immutable audit log, decentralized CA, smart contracts for capabilities',
     criterion: 'anchored audit root; DAG/ledger-based CA',
-    status: 'planned',
-    lacks:
-      'Audit roots are anchored, a contract can grant capabilities, and members can share the keys of an authority. But one member keeps its register, not a shared ledger, and it refuses grants, attestation and post-quantum signatures.',
+    status: 'done',
   },
   R205: {
     document: '003',
