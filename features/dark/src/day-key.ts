@@ -3,7 +3,7 @@
 // neither the name of the domain nor whether it was there yesterday.
 
 import { ByteWriter } from '@myelin/base'
-import { blake3DeriveKey } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import { BlindedKey, blindPublicKey } from '@myelin/crypto/blinding'
 import { periodMs, periodOverlapMs } from './limits.ts'
 

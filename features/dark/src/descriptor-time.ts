@@ -2,7 +2,7 @@
 // It still has to rise, because members keep the descriptor with the latest time. Pure.
 
 import { assert, ByteWriter } from '@myelin/base'
-import { blake3DeriveKey } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import { periodOverlapMs } from './limits.ts'
 
 /** A domain publishes at least once in each slot, counted from 1970, so the slot says nothing about it. */

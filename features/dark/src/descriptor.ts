@@ -17,7 +17,8 @@ import {
   type Random,
   type Result,
 } from '@myelin/base'
-import { blake3DeriveKey, chacha20Poly1305, verifyEd25519, xWingPublicBytes } from '@myelin/crypto'
+import { chacha20Poly1305, verifyEd25519, xWingPublicBytes } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import type { BlindedKey } from '@myelin/crypto/blinding'
 import { dayKeyOf, periodsAround } from './day-key.ts'
 import {

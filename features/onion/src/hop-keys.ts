@@ -16,7 +16,6 @@ import {
   type Result,
 } from '@myelin/base'
 import {
-  blake3DeriveKey,
   encapsulateXWing,
   equalConstantTime,
   sha256,
@@ -25,6 +24,7 @@ import {
   type XWingKeyPair,
   xWingCiphertextBytes,
 } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import { mailKeyId, mailKeyIdBytes } from '@myelin/identity'
 import { hopDelayMsMax, onionHopsMax } from './limits.ts'
 

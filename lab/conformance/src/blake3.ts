@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { utf8Encode } from '@myelin/base'
-import * as product from '@myelin/crypto'
+import * as product from '@myelin/crypto/blake3'
 import { all, expectBytes, hex, judge, readJson } from './crypto-vectors.ts'
 import type { Suite } from './suite.ts'
 

@@ -12,9 +12,6 @@ export {
   aes256GcmSiv,
   blake2b,
   blake2s,
-  blake3,
-  blake3DeriveKey,
-  blake3Keyed,
   type ChangedTile,
   CipherState,
   CryptoError,
@@ -145,4 +142,5 @@ export {
   xWingPublicBytes,
   xWingSeedBytes,
 } from '@myelin/crypto'
+export { blake3, blake3DeriveKey, blake3Keyed } from '@myelin/crypto/blake3'
 export { TurboShake128 } from '@myelin/crypto/turbo-shake'

@@ -20,7 +20,6 @@ export {
   type Binding,
   type BindingFault,
   beginHandshake,
-  blake3Scheme,
   type Candidate,
   type Credentials,
   type CredentialsFault,
@@ -67,7 +66,6 @@ export {
   needsScheme,
   type OpenedDatagram,
   type OwnBinding,
-  ownScheme,
   type PartSink,
   type PayloadFault,
   type PlainSuite,
@@ -105,3 +103,4 @@ export {
   type Ticket,
   type Waiter,
 } from '@myelin/session'
+export { blake3Scheme, ownScheme } from '@myelin/session/record-schemes'

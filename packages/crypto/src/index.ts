@@ -46,7 +46,6 @@ export { fillAesKeystream } from './ciphers/aes-keystream.ts'
 export { addChaCha20 } from './ciphers/chacha-stream.ts'
 export { CryptoError, type CryptoErrorCode } from './errors.ts'
 export { isFipsMode, refuseInFipsMode } from './fips-mode.ts'
-export { blake3, blake3DeriveKey, blake3Keyed } from './hashes/blake3.ts'
 export {
   blake2b,
   blake2s,

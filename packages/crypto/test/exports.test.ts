@@ -7,7 +7,7 @@ test('the package exports these names and no others', () => {
     Object.keys(exported).sort(),
     `fillAesKeystream Sha256Prefix CipherState CryptoError Ed25519KeyPair HandshakeState MlDsa87KeyPair MlKem768KeyPair
      MlKem768PublicKey P256KeyPair SecretBytes X25519KeyPair addChaCha20 aead aeadEngine aeadTagBytes aes256Gcm
-     aes256GcmSiv blake2b blake2s blake3 blake3DeriveKey blake3Keyed chacha20Poly1305
+     aes256GcmSiv blake2b blake2s chacha20Poly1305
      concealFields decodeJwk decodePem decodePkcs8 decodeSpki derivePassphraseKey ed25519PublicBytes ed25519SeedBytes
      ed25519SignatureBytes encapsulateMlKem768 encodePkcs8 encodeSpki equalConstantTime fasterAead
      forgetAeadKeys hasWasmAead

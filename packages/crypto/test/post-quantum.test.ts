@@ -3,9 +3,6 @@ import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import {
-  blake3,
-  blake3DeriveKey,
-  blake3Keyed,
   encapsulateMlKem768,
   MlDsa87KeyPair,
   MlKem768KeyPair,
@@ -14,6 +11,7 @@ import {
   verifyMlDsa65,
   verifyMlDsa87,
 } from '@myelin/crypto'
+import { blake3, blake3DeriveKey, blake3Keyed } from '@myelin/crypto/blake3'
 import { verifies } from '@myelin/testkit'
 import { ml_dsa44, ml_dsa65, ml_dsa87 } from '@noble/post-quantum/ml-dsa.js'
 

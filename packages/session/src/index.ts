@@ -122,7 +122,6 @@ export {
   signBinding,
 } from './post-quantum/binding.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
-export { blake3Scheme, ownScheme } from './records/record-schemes.ts'
 export { Releases } from './releases.ts'
 export type { Redial } from './roaming/mover.ts'
 export type { SendOptions, Session, SessionStats } from './session.ts'

@@ -11,7 +11,8 @@ import {
   utf8Encode,
 } from '@myelin/base'
 import { fileStore, memoryStore } from '@myelin/base/system'
-import { blake3DeriveKey, wipe } from '@myelin/crypto'
+import { wipe } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import type { Isolation } from '@myelin/feature'
 import type { Policy } from '@myelin/guard'
 import type { AgentKeys } from '@myelin/identity'

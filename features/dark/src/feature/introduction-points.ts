@@ -2,7 +2,8 @@
 // the first in an order that follows from the key of the domain and the day, and the host has its rank like any member.
 
 import { ByteWriter, type Clock, hexEncode, type Random } from '@myelin/base'
-import { blake3DeriveKey, Ed25519KeyPair } from '@myelin/crypto'
+import { Ed25519KeyPair } from '@myelin/crypto'
+import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import type { Circuits, OnionCircuit, RelayAgent } from '@myelin/onion/routes'
 import { periodAt } from '../day-key.ts'

@@ -1,7 +1,8 @@
 // The schemes of the suites that are not in every agent. Only an agent that uses one loads this file.
 
 import type { Aead } from '@myelin/crypto'
-import { blake3Scheme, ownScheme, type RecordScheme, SessionError } from '@myelin/session'
+import { type RecordScheme, SessionError } from '@myelin/session'
+import { blake3Scheme, ownScheme } from '@myelin/session/record-schemes'
 
 export function schemesFor(
   ciphers: readonly string[],

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { type Random, silentLogger } from '@myelin/base'
 import * as crypto from '@myelin/crypto'
+import { blake3 } from '@myelin/crypto/blake3'
 import { isOfPrimeOrder } from '@myelin/crypto/blinding'
 import { TurboShake128, turboShake128 } from '@myelin/crypto/turbo-shake'
 import { proveVrf } from '@myelin/crypto/vrf'
@@ -178,7 +179,7 @@ test('no algorithm computes beside the provider', () => {
   const nonce = key.subarray(20)
   const cost = { memoryKib: 64, passes: 1, parallelism: 1 }
   const uses: Record<string, () => unknown> = {
-    BLAKE3: () => crypto.blake3(key),
+    BLAKE3: () => blake3(key),
     BLAKE2: () => crypto.blake2s(key),
     TurboSHAKE: () => new TurboShake128(1),
     Turbo: () => turboShake128(1, [key], 32),

@@ -2,7 +2,8 @@
 // They are given to a session in its abilities, so an agent that uses neither does not load them.
 
 import { utf8Encode } from '@myelin/base'
-import { type Aead, aead, blake3Keyed, hkdfExpand, sha256, wipe } from '@myelin/crypto'
+import { type Aead, aead, hkdfExpand, sha256, wipe } from '@myelin/crypto'
+import { blake3Keyed } from '@myelin/crypto/blake3'
 import { SessionError } from '../errors.ts'
 import type { RecordScheme } from '../negotiation.ts'
 import { ivBytes, keyBytes } from './traffic-secrets.ts'
