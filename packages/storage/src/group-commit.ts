@@ -26,6 +26,11 @@ export interface GroupCommitParts {
    * turn of the event loop, so that what the call has sent is on its way.
    */
   syncing?(changes: number): boolean
+  /**
+   * Called before a sync that blocks the event loop. If it returns true, what the call has sent leaves
+   * first. Nothing is received before the sync has ended.
+   */
+  blocking?(): boolean
   /** Called after a failure. Nothing is written after this. */
   failed(cause: unknown): Error
 }
@@ -144,6 +149,9 @@ export class GroupCommit {
     this.#running ??= this.#run()
   }
 
+  readonly #blocking = (): Promise<void> | undefined =>
+    this.#parts.blocking?.() === true ? writesOfTurn() : undefined
+
   async #run(): Promise<void> {
     try {
       do {
@@ -168,7 +176,7 @@ export class GroupCommit {
       this.#syncing = group
       group.begun?.resolve()
       if (this.#parts.syncing?.(group.changes) === true) await nextTurn()
-      await this.#log.sync(group.changes, group.isAwaited)
+      await this.#log.sync(group.changes, group.isAwaited, this.#blocking)
       for (const durable of group.durables) durable()
       this.#syncing = undefined
       group.resolve()
@@ -192,6 +200,11 @@ function checkpoint(database: DatabaseSync): boolean {
 
 function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
+}
+
+/** A stream gathers the frames of a turn until the next tick, and its session the records after that. */
+async function writesOfTurn(): Promise<void> {
+  for (let tick = 0; tick < 2; tick += 1) await new Promise((resolve) => process.nextTick(resolve))
 }
 
 function newGroup(): Group {

@@ -37,13 +37,20 @@ export class LogFile {
   /**
    * Resolves when everything that was committed is durable. `changes` counts those since the last
    * sync. If no caller waits for them, there is no reason to hold up the event loop.
+   * `blocking` is called before a sync in the event loop, which waits for a promise that it returns.
    */
-  async sync(changes: number, isAwaited: boolean): Promise<void> {
+  async sync(
+    changes: number,
+    isAwaited: boolean,
+    blocking?: () => Promise<void> | undefined,
+  ): Promise<void> {
     const events = eventCount() - this.#events
     const isInLine = isAwaited && this.#choice.isInLine({ changes, events })
     const isAtEnd = this.#hasGrownALittle()
     const isReused = isAtEnd && isInLine && this.#mayReuse()
     const isExtended = isAtEnd && !isReused && this.#extend()
+    const before = isInLine && !isExtended ? blocking?.() : undefined
+    if (before !== undefined) await before
     const startMs = performance.now()
     if (isInLine && !isExtended) fdatasyncSync(this.#descriptor)
     else await syncInThread(this.#descriptor)

@@ -8,6 +8,7 @@ import { describeError } from '@myelin/base'
 import { Database, GroupCommit } from '@myelin/storage'
 import { type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
+import { EarlyLeases } from './early-leases.ts'
 import type { JobEntry } from './job-entry.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
@@ -27,6 +28,7 @@ export class JobRows {
   readonly limits: QueueLimits
   readonly tallies: QueueTallies
   readonly paused = new Set<string>()
+  readonly early: EarlyLeases = new EarlyLeases()
   readonly #database: Database
   readonly #commits: GroupCommit
   readonly #turns = new TurnCache((queue, lane, limit) => this.#readTurns(queue, lane, limit))
@@ -42,7 +44,11 @@ export class JobRows {
       database: database.sqlite,
       path: path ?? '',
       flush: () => this.tallies.write(),
-      committed: () => () => {},
+      committed: () => {
+        this.early.committed()
+        return () => {}
+      },
+      blocking: () => this.early.release(),
       failed: (cause: unknown) => {
         const error = storeError('written', path, cause)
         failed(error)

@@ -103,6 +103,7 @@ export class Keeper {
       }
       this.#store.reserve(agent, rowBytes + order.input.length + 2 * namesText(order).length)
       states.add(order, agent)
+      if (agent === this.#parts.self) states.rows.early.added(order)
       if (hasNames(order)) states.rows.names.put((states.find(order.id) as JobEntry).seq, order)
       return true
     })

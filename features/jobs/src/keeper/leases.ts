@@ -1,5 +1,6 @@
 // Who runs which job of a keeper. It gives waiting jobs to workers with room, and takes back those whose
-// worker is gone or late. A worker learns of a lease and of its end only when that is durable.
+// worker is gone or late. A worker learns of a lease and of its end only when that is durable,
+// except as early-leases.ts describes.
 
 import type { Clock, Timer } from '@myelin/base'
 import { progressBytesPerSecondMin, setProgressTimer } from '@myelin/base/progress'
@@ -260,11 +261,18 @@ export class Leases {
       worker.jobs.delete(run.id)
       sent()
     }
-    states.rows.settled().then(() => {
+    this.#whenSendable(states, worker, entry).then(() => {
       const leaving = worker.link.give(assignment)
       if (leaving === undefined) sent()
       else void leaving.then(sent)
     }, failed)
+  }
+
+  #whenSendable({ rows }: JobStates, worker: RegisteredWorker, entry: JobEntry): Promise<void> {
+    // A handler in this process would hold up the sync, and a crash must not forget a limited start.
+    const mustWait = worker.link.agent === this.#parts.self || rows.limits.rates.has(entry.queue)
+    const early = mustWait ? undefined : rows.early.whenSendable(entry.id)
+    return early === undefined ? rows.settled() : Promise.race([early, rows.settled()])
   }
 
   #add(entry: JobEntry, leftMsMin = 0): Run {
