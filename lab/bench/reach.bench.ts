@@ -1,4 +1,4 @@
-// What a program in Python gets: with an agent of its own (sdks/python), and with the clients of NATS and ZeroMQ. The
+// What a program in Python gets: with an agent of its own (sdks/python), and with the clients of NATS, ZeroMQ and SLIM. The
 // other end is an agent in TypeScript, or a second program in Python for the others. Processor time is that of one
 // message or round trip in all processes, the agents and the broker included.
 
@@ -15,6 +15,8 @@ import { findProgram } from './rivals/rivals.ts'
 interface Product {
   readonly name: string
   readonly program: Program
+  /** The part of the messages that it gets in a turn that measures a rate, if that would take minutes. */
+  readonly share?: number
 }
 
 interface Task {
@@ -25,11 +27,19 @@ interface Task {
   readonly name: string
   readonly unit: string
   /** The goal that needs no rival. Beside each rival, the goal is not to be behind. */
-  readonly own: Goal
+  readonly own?: Goal
 }
 
 const small = { count: 50_000, unit: 'messages/s', own: { atLeast: 50_000 } }
 const tasks: readonly Task[] = [
+  // It comes first, while no code is compiled yet. Agents of language models seldom send more.
+  {
+    title: 'ten a second',
+    command: 'seldom',
+    count: 20,
+    name: 'Python, 1 KiB round trip at ten a second, p50',
+    unit: 'ms',
+  },
   {
     title: 'round trip',
     command: 'trip',
@@ -37,6 +47,13 @@ const tasks: readonly Task[] = [
     name: 'Python, 64 B round trip, p50',
     unit: 'ms',
     own: { atMost: 0.3 },
+  },
+  {
+    title: 'round trip of 1 KiB',
+    command: 'trip-1k',
+    count: 2_000,
+    name: 'Python, 1 KiB round trip, p50',
+    unit: 'ms',
   },
   { title: 'send', command: 'send', name: 'Python, 64 B sent', ...small },
   { title: 'receive', command: 'receive', name: 'Python, 64 B received', ...small },
@@ -66,23 +83,30 @@ export const bench: Bench = defineBench({
       products.push({ name: `${name}, asyncio`, program: await withZeromq(open, 'zeromq') })
       products.push({ name: `${name}, blocking`, program: await withZeromq(open, 'blocking') })
     } else note?.('pyzmq is not installed')
-    const floor = { name: 'bare programs', program: await withFloor(open) }
+    const slim = versionOf('slim-bindings')
+    if (slim !== undefined)
+      products.push({ name: `SLIM ${slim} with MLS`, program: await withSlim(open), share: 0.05 })
+    else note?.('slim-bindings is not installed')
+    const floor: Product = { name: 'bare programs', program: await withFloor(open) }
     const contestOf = ({ title, command, count: full, name, unit, own }: Task): Contest => {
       const count = isQuick ? Math.ceil(full / 50) : full
-      const level = 'atMost' in own ? { atMost: 1 } : { atLeast: 1 }
-      const goals = [own, ...products.slice(1).map((rival) => ({ peer: rival.name, ...level }))]
+      const level = unit === 'ms' ? { atMost: 1 } : { atLeast: 1 }
+      const beside = products.slice(1).map((rival) => ({ peer: rival.name, ...level }))
+      const cost = { metric: `${name.replace(', p50', '')}, processor time`, unit: 'µs' }
       const entrants = command === 'large' ? [...products, floor] : products
       return {
         title,
         metrics: [
-          { metric: name, unit, goals },
-          { metric: `${name.replace(', p50', '')}, processor time`, unit: 'µs' },
+          { metric: name, unit, goals: own ? [own, ...beside] : beside },
+          // During the pauses, the idle programs of all contenders would count.
+          ...(command === 'seldom' ? [] : [cost]),
         ],
-        contenders: entrants.map(({ name, program }) => ({
+        contenders: entrants.map(({ name, program, share = 1 }) => ({
           name,
           sample: async () => {
-            const { value, usedUs } = await withProcessorTime(() => program.measure(command, count))
-            return [value, usedUs / count]
+            const sent = unit === 'ms' ? count : Math.ceil(count * share)
+            const { value, usedUs } = await withProcessorTime(() => program.measure(command, sent))
+            return [value, usedUs / sent]
           },
         })),
       }
@@ -131,6 +155,13 @@ async function withNats(open: AsyncDisposableStack): Promise<Program> {
   const url = `nats://${server.address}`
   await open.use(new Program(['nats', 'peer', url])).greeting
   const program = open.use(new Program(['nats', url]))
+  await program.greeting
+  return program
+}
+
+async function withSlim(open: AsyncDisposableStack): Promise<Program> {
+  const address = await open.use(new Program(['slim', 'peer'])).greeting
+  const program = open.use(new Program(['slim', address]))
   await program.greeting
   return program
 }

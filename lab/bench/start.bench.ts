@@ -8,6 +8,7 @@ import { natsServer } from '@myelin/fixtures/servers/servers'
 import { bundlePackage } from '../../scripts/bundle.ts'
 import { type Bench, type Contender, defineBench } from './harness.ts'
 import { idleCost } from './idle-cost.ts'
+import { temporaryFolder } from './peers/temporary.ts'
 
 const folder = resolve(import.meta.dirname, '../../dist/bench')
 /** How long a program is left alone before its memory is read, in ms. */
@@ -33,9 +34,14 @@ export const bench: Bench = defineBench({
     const open = new AsyncDisposableStack()
     const hasNats = spawnSync('nats-server', ['--version']).status === 0
     if (!hasNats) note?.('without nats: nats-server is not installed')
+    const cache = { NODE_COMPILE_CACHE: temporaryFolder() }
     const pauseMs = isQuick ? 10 : idleMs
     const contenders: Contender[] = [
       { name: 'myelin', sample: () => started(agentProgram, pauseMs) },
+      {
+        name: 'myelin with NODE_COMPILE_CACHE',
+        sample: () => started(agentProgram, pauseMs, cache),
+      },
       { name: 'node', sample: () => started(bareProgram, pauseMs) },
     ]
     if (hasNats) {
@@ -68,11 +74,16 @@ export const bench: Bench = defineBench({
 })
 
 /** Seconds from the start of a program to its first word, and what it holds when it has been idle for a while. */
-async function started(program: string, pauseMs: number): Promise<[number, number]> {
+async function started(
+  program: string,
+  pauseMs: number,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<[number, number]> {
   const told = `${program};setTimeout(() => console.log(process.memoryUsage.rss()), ${pauseMs})`
   const startMs = performance.now()
   const child = spawn(process.execPath, ['--input-type=module', '--eval', told], {
     cwd: import.meta.dirname,
+    env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   try {

@@ -22,6 +22,7 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/dbos/i, 'postgres', ofProgram],
   [/zeromq/i, 'zeromq', ofPackage],
   [/pyzmq/i, 'pyzmq', ofPython],
+  [/^slim/i, 'slim-bindings', ofPython],
   [/zenoh/i, 'eclipse-zenoh', ofPython],
   [/etcd/i, 'etcd', ofProgram],
   [/libp2p/i, 'libp2p', ofPackage],

@@ -4,6 +4,7 @@ program.py myelin TOKEN        with an agent of its own, towards one in TypeScri
 program.py nats URL            through a NATS server, towards a second process like this one
 program.py zeromq              with CURVE, towards a second process like this one
 program.py blocking            is the same without asyncio
+program.py slim ADDRESS        with MLS, towards a second process like this one
 program.py floor COMMAND       writes large messages to the bare program of floor.ts
 program.py PRODUCT peer WHERE  is that second process
 """
@@ -16,8 +17,12 @@ import subprocess
 import sys
 import time
 
+from slim_client import Slim
+
 SMALL = b"x" * 64
-BATCH = 100
+KILOBYTE = b"x" * 1024
+# The payload of each kind of round trip, and the pause before it in seconds.
+TRIPS = {"trip": (SMALL, 0), "trip-1k": (KILOBYTE, 0), "seldom": (KILOBYTE, 0.1)}
 
 
 class Myelin:
@@ -225,12 +230,17 @@ class Floor:
 
 
 async def measure(product, what, count):
-    if what == "trip":
+    if what in TRIPS:
+        payload, pause = TRIPS[what]
         times = []
         for _ in range(count):
+            if pause:
+                await asyncio.sleep(pause)
             start = time.perf_counter()
-            await product.ask(SMALL)
+            answer = await product.ask(payload)
             times.append(time.perf_counter() - start)
+            if answer != payload:
+                raise RuntimeError("an answer is not the payload of its request")
         return sorted(times)[count // 2] * 1000
     payload = os.urandom(1 << 20) if what == "large" else SMALL
     start = time.perf_counter()
@@ -243,7 +253,14 @@ async def measure(product, what, count):
 
 
 async def main(name, *words):
-    products = {"myelin": Myelin, "nats": Nats, "zeromq": Zeromq, "blocking": BlockingZeromq, "floor": Floor}
+    products = {
+        "myelin": Myelin,
+        "nats": Nats,
+        "zeromq": Zeromq,
+        "blocking": BlockingZeromq,
+        "slim": Slim,
+        "floor": Floor,
+    }
     product = products[name]()
     if words and words[0] == "peer":
         return await product.peer(" ".join(words[1:]))
