@@ -8,10 +8,11 @@
 
 import type { ByteStream, ByteStreamHandlers } from '@myelin/transport'
 import { PacketDecoder, type PacketFault, type PacketSink } from '@myelin/wire'
-import { droppedBytesMax, recordBytesMax } from './limits.ts'
+import { droppedBytesMax, largeRecordBytesMax, recordBytesMax } from './limits.ts'
 import type { RecordBuffers } from './records/record-buffers.ts'
-import { sealedRecordBytesMax, tagBytes } from './records/record-cipher.ts'
+import { tagBytes } from './records/record-cipher.ts'
 import { release } from './records/release.ts'
+import { largeBufferBytes, recycle, takeSealedBuffer } from './records/sealed-buffers.ts'
 
 /** Bytes of one record that have to arrive before it gets a pooled buffer. */
 const gatherBytesMin = recordBytesMax / 16
@@ -33,6 +34,9 @@ export class Connection implements ByteStreamHandlers, PacketSink {
   #decoder: PacketDecoder | undefined
   /** All bytes that have arrived. */
   receivedBytes = 0
+  /** Whether this side has invited large records, and whether the peer has. */
+  readsLargeRecords = false
+  writesLargeRecords = false
   #buffers: RecordBuffers | undefined
   /** The buffer of the record that is being collected. */
   #lent: Uint8Array | undefined
@@ -72,7 +76,16 @@ export class Connection implements ByteStreamHandlers, PacketSink {
   /** From here on packets are records: no phase keeps a view of one after `packet` has returned. */
   beginRecords(buffers: RecordBuffers): void {
     this.#buffers = buffers
-    this.payloadBytesMax = recordBytesMax + tagBytes
+    this.payloadBytesMax = this.#recordPayloadBytesMax
+  }
+
+  readLargeRecords(): void {
+    this.readsLargeRecords = true
+    this.payloadBytesMax = this.#recordPayloadBytesMax
+  }
+
+  get #recordPayloadBytesMax(): number {
+    return (this.readsLargeRecords ? largeRecordBytesMax : recordBytesMax) + tagBytes
   }
 
   get borrowsChunks(): boolean {
@@ -96,7 +109,7 @@ export class Connection implements ByteStreamHandlers, PacketSink {
     this.receivedBytes += chunk.length
     const holdsOnlyRecords = this.borrowsChunks
     const packets = this.#packets
-    this.#decoder ??= this.#newDecoder(recordBytesMax + tagBytes)
+    this.#decoder ??= this.#newDecoder(this.#recordPayloadBytesMax)
     const fault = this.#decoder.push(chunk, this)
     // The records were decrypted into memory of their own, and an incomplete one was copied. A
     // chunk that completed no packet was not passed on at all.
@@ -144,15 +157,15 @@ export class Connection implements ByteStreamHandlers, PacketSink {
   }
 
   #allocate(bytes: number): Uint8Array {
-    const isPooled = bytes >= gatherBytesMin && bytes <= sealedRecordBytesMax
-    if (this.#buffers === undefined || !isPooled) return new Uint8Array(bytes)
-    this.#lent = this.#buffers.take()
+    if (this.#buffers === undefined || bytes < gatherBytesMin) return new Uint8Array(bytes)
+    this.#lent = this.readsLargeRecords ? takeSealedBuffer(largeBufferBytes) : this.#buffers.take()
     return this.#lent
   }
 
   #giveBack(): void {
     if (this.#lent === undefined) return
-    this.#buffers?.give(this.#lent)
+    if (this.#lent.length === largeBufferBytes) recycle(this.#lent)
+    else this.#buffers?.give(this.#lent)
     this.#lent = undefined
   }
 }

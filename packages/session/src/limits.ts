@@ -157,6 +157,10 @@ export const sendHighWaterBytes = 1 * mib
 export const sendQueueBytesMax = 2 * messageBytesMax
 /** Spare buffers that a process keeps for the copies of queued messages, and again for encrypted records. */
 export const sparesBytesMax = 4 * mib
+/** The largest record for a peer that has invited large ones. */
+export const largeRecordBytesMax = 256 * kib
+/** A shorter part takes ordinary records, because it would waste much of a large buffer. */
+export const largePartBytesMin = 192 * kib
 /** A spare buffer is at most this many times as long as its copy, of which the queue counts no more. */
 export const spareSlackMax = 4
 /** A slow loop of `send` keeps a message back at most until its next one after this time. */

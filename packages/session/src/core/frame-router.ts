@@ -10,7 +10,7 @@ import {
   type SettingsFrame,
   streamCreditBytes,
 } from '@myelin/wire'
-import { RoamingStream } from '#platform'
+import { inviteLargeRecords, largeRecordsNote, RoamingStream } from '#platform'
 import type { Connection } from '../connection.ts'
 import type { EarlyMessage } from '../handshake/early-data.ts'
 import { partCopiedBytesMax, pingsMax } from '../limits.ts'
@@ -43,7 +43,7 @@ export interface FrameRouterParts {
   readonly handlers: Pick<SessionHandlers, 'message'> & RunHandlers
   readonly environment: Pick<SessionEnvironment, 'releases'>
   readonly epochMs: number
-  readonly connection: Pick<Connection, 'stream'>
+  readonly connection: Connection
   readonly lifecycle: Lifecycle
   readonly writer: Pick<RecordWriter, 'isBlocked'>
   readonly sender: Pick<Sender, 'raise' | 'window'>
@@ -57,6 +57,7 @@ export interface FrameRouterParts {
   readonly session: {
     /** Opens the session with the peer's first limits. */
     confirm(settings: SettingsFrame): void
+    readonly outgoing: { readonly nextId: number }
     pump(): void
     acknowledged(): void
     /** Called after a frame for which a session need not stay awake. */
@@ -133,6 +134,7 @@ export class FrameRouter implements FrameSink {
     if (typeof whole === 'string') {
       lifecycle.fail(whole)
     } else if (whole !== undefined) {
+      this.#inviteLargeRecords(whole.payload.length)
       const { typeId, timestamp, costBytes } = whole
       this.#reader.noteCopy(whole.payload.length)
       this.#deliver(whole.flags, typeId, id, timestamp, whole.payload, costBytes, false)
@@ -223,8 +225,21 @@ export class FrameRouter implements FrameSink {
     if (lifecycle.isClosed) return
     if (!takesNotes) lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
     else if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
+    else if (note === requestNotes.credit && value === largeRecordsNote)
+      this.#parts.connection.writesLargeRecords = true
     else if (note === requestNotes.credit && value >= traceNoteMin) this.#noteTrace(id, value)
     else served.note(note, id, value, this.#liveness.lastHeardMs)
+  }
+
+  #inviteLargeRecords(messageBytes: number): void {
+    const { connection, lifecycle, owner, session, takesNotes } = this.#parts
+    const arrival = {
+      messageBytes,
+      suite: owner.agreement.suite,
+      unusedId: session.outgoing.nextId,
+    }
+    const note = takesNotes && inviteLargeRecords(connection, arrival)
+    if (note) lifecycle.control(note)
   }
 
   #noteTrace(id: number, value: number): void {

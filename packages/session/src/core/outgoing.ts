@@ -55,6 +55,7 @@ export class Outgoing {
     this.#liveness = liveness
     parts.sender.scheduler.requests = parts.requests
     parts.sender.scheduler.takesNotes = parts.takesNotes
+    parts.sender.scheduler.connection = parts.connection
   }
 
   post(type: string, payload: Uint8Array, options?: SendOptions): boolean {

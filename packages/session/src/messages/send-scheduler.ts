@@ -11,6 +11,7 @@ import {
   writeMessageHeader,
   writeMessagePartHeader,
 } from '@myelin/wire'
+import { largePartBytesMin, largeRecordBytesMax, recordBytesMax } from '../limits.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import { type Bandwidth, sendingOrder, type Waiter } from './bandwidth.ts'
 import type { SendCredit } from './credit.ts'
@@ -58,6 +59,8 @@ export class SendScheduler {
   requests: Pick<Requests, 'noteOf' | 'queued' | 'left' | 'isPending'> | undefined
   /** Whether the peer knows request notes. */
   takesNotes = false
+  /** Says whether the peer has invited large records. */
+  connection: { readonly writesLargeRecords: boolean } | undefined
   /** A closing session need not complete a request that was given up. */
   isClosing = false
   /** The ids of queued responses of which the peer has learnt nothing. */
@@ -197,6 +200,7 @@ export class SendScheduler {
     const head = noteBytes + (isFirst ? messageHeaderBytes : messagePartHeaderBytes)
     const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
     const rest = message.payload.length - message.offset
+    if (!isFirst && rest >= largePartBytesMin && this.#sendLargePart(message, head)) return true
     // A small rest of a record is not worth a part of a large message.
     if (writer.roomBytes < Math.min(head + rest, writer.recordRoom / 4)) writer.endRecord()
     if (writer.isBlocked) return false
@@ -209,6 +213,24 @@ export class SendScheduler {
     )
     if (bytes < 0 || (bytes === 0 && rest > 0)) return false
     this.#writePart(message, writer.begin(head + bytes), bytes)
+    return true
+  }
+
+  /** Returns false if the part has to take an ordinary record. */
+  #sendLargePart(message: QueuedMessage, head: number): boolean {
+    const writer = this.#writer
+    if (!this.connection?.writesLargeRecords || this.#bandwidth !== undefined) return false
+    const bytes = Math.min(
+      message.payload.length - message.offset,
+      largeRecordBytesMax - 1 - head,
+      this.#window.pieceBytes,
+      this.#credit.availableTo(isUrgent(message.flags)) - messagePartHeaderBytes,
+    )
+    if (bytes < largePartBytesMin || writer.recordRoom < recordBytesMax - 1) return false
+    // This writes nothing, so no transport calls back before the record is filled.
+    writer.seal()
+    this.#writePart(message, writer.beginLarge(), bytes)
+    writer.endRecord()
     return true
   }
 

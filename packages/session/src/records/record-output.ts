@@ -6,7 +6,7 @@ import { noteReceived } from '#platform'
 import { recordBytesMax } from '../limits.ts'
 import { type RecordSealer, shortRecordBytesMax } from './record-cipher.ts'
 import { type KeepingStream, type RecordSource, RepeatableRecord } from './repeatable-record.ts'
-import { isInSealedBuffer, recycle, takeSealedBuffer } from './sealed-buffers.ts'
+import { isInSealedBuffer, largeBufferBytes, recycle, takeSealedBuffer } from './sealed-buffers.ts'
 
 /**
  * Records of at least this size are written in parts, if the cipher writes to its own memory. For
@@ -90,7 +90,8 @@ export class RecordOutput {
     const { isHandedOver } = this.#stream
     const returnsAtOnce = isHandedOver === true && this.#handsOver
     const isWorthwhile = returnsAtOnce || (isHandedOver !== undefined && length >= pooledFromBytes)
-    if (isWorthwhile && this.#sealer.encrypts) return takeSealedBuffer()
+    if (isWorthwhile && this.#sealer.encrypts)
+      return length > recordBytesMax ? takeSealedBuffer(largeBufferBytes) : takeSealedBuffer()
     if (!returnsAtOnce) noteReceived(length)
     return undefined
   }

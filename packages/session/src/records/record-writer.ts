@@ -7,7 +7,7 @@
 import type { Clock } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
 import { type CompressionName, compress, frameKinds, withoutRequestNote } from '@myelin/wire'
-import { lingerMsMax, recordBytesMax } from '../limits.ts'
+import { largeRecordBytesMax, lingerMsMax, recordBytesMax } from '../limits.ts'
 import type { RecordBuffers } from './record-buffers.ts'
 import { type RecordSealer, sealedOverheadBytes } from './record-cipher.ts'
 import { RecordOutput } from './record-output.ts'
@@ -51,6 +51,8 @@ export interface RecordWriterOptions {
 const transportBufferBytesMax = 256 * 1024
 /** So many records leave one by one in a turn of the event loop. */
 const promptRecordsMax = 8
+/** A large record is encrypted as soon as it is filled, so all sessions share one buffer for it. */
+let largeBuffer: Uint8Array | undefined
 
 export class RecordWriter {
   /** Whether the transport's buffer is full. Wait for `unblock`. */
@@ -151,6 +153,14 @@ export class RecordWriter {
     return this.#buffer
   }
 
+  /** Returns the buffer for a large record. Call `seal` before this, and `endRecord` after `commit`. */
+  beginLarge(): Uint8Array {
+    this.#giveBack()
+    largeBuffer ??= new Uint8Array(largeRecordBytesMax)
+    this.#buffer = largeBuffer
+    return largeBuffer
+  }
+
   get offset(): number {
     return this.#length
   }
@@ -199,8 +209,7 @@ export class RecordWriter {
   seal(): boolean {
     const buffer = this.#buffer
     if (buffer === undefined || this.#length === 0 || this.#isClosed) return false
-    const { buffers, clock } = this.#options
-    const nowMs = clock.monotonicMs()
+    const nowMs = this.#options.clock.monotonicMs()
     this.#bytesOfKey += this.#length
     const hasData = this.#length > this.#controlLength
     const isRekeyDue = this.#isRekeyDue(nowMs)
@@ -220,8 +229,7 @@ export class RecordWriter {
     this.controlBytes += this.#controlLength + (hasData ? 0 : sealedOverheadBytes)
     this.#controlLength = 0
     if (isRekeyDue) this.#rekey(nowMs)
-    buffers.give(buffer)
-    this.#buffer = undefined
+    this.#giveBack()
     this.#length = 0
     this.#frames = 0
     this.#messagesInRecord = 0
@@ -257,10 +265,15 @@ export class RecordWriter {
   /** Stops writing and returns the buffer. Call it once. */
   close(): void {
     this.#isClosed = true
-    if (this.#buffer !== undefined) this.#options.buffers.give(this.#buffer)
-    this.#buffer = undefined
+    this.#giveBack()
     using _wiped = this.#options.sealer
     this.#output.leaveKey()
+  }
+
+  #giveBack(): void {
+    const buffer = this.#buffer
+    if (buffer !== undefined && buffer !== largeBuffer) this.#options.buffers.give(buffer)
+    this.#buffer = undefined
   }
 
   #flushSoon(): void {
