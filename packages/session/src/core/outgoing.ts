@@ -28,7 +28,7 @@ export interface OutgoingParts {
     'isOpen' | 'isClosed' | 'isConfirmed' | 'confirmed' | 'requireOpen' | 'control'
   >
   readonly writer: Pick<RecordWriter, 'records' | 'isBlocked' | 'isLingering' | 'flush'>
-  readonly connection: Pick<Connection, 'stream'>
+  readonly connection: Pick<Connection, 'stream' | 'writesLargeRecords'>
   readonly sender: Sender
   readonly types: TypeNames
   readonly requests: Requests
