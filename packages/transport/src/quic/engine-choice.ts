@@ -1,7 +1,6 @@
 // Which implementation of QUIC a transport uses.
 
 import { chooseOpenssl, opensslUnavailable } from './openssl/openssl-choice.ts'
-import { opensslEngine } from './openssl/openssl-engine.ts'
 import { packageEngine } from './package-engine.ts'
 import type { EngineSettings, QuicEngine } from './quic-engine.ts'
 
@@ -36,7 +35,11 @@ export async function chooseEngine(
 ): Promise<QuicEngine> {
   if (name === 'package') return packageEngine(settings)
   const choice = chooseOpenssl(opensslFile)
-  if (choice.openssl !== undefined) return opensslEngine(choice.openssl, settings)
+  if (choice.openssl !== undefined) {
+    // Every agent loads this file, and few use QUIC.
+    const { opensslEngine } = await import('./openssl/openssl-engine.ts')
+    return opensslEngine(choice.openssl, settings)
+  }
   // A file that was named and cannot be used is a mistake that should not go unnoticed.
   if (name === 'openssl' || opensslFile !== undefined) throw opensslUnavailable(choice.reasons)
   return packageEngine(settings)
