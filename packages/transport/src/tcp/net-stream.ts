@@ -1,6 +1,6 @@
 // A socket of node:net (TCP, Unix socket, named pipe) or node:tls as a ByteStream. Chunks are
 // passed on as Node.js has read them. Each has its own memory, unless the receiver borrows them.
-// Only the listener for data is made for each stream; all streams share the others.
+// All streams share their listeners.
 //
 // The streams are half-open on purpose. So Node.js reports a peer that has disconnected in the same
 // way as one that has only ended its side. `destroy` therefore resets a TCP connection (RFC 9293
@@ -43,12 +43,14 @@ export class NetStream implements ByteStream {
     end: listenerOf((stream) => stream.#onEnd()),
     close: listenerOf((stream) => stream.#onClose()),
   })
+  static readonly #dataListener = listenerOf<Uint8Array>((stream, chunk) => stream.#onData(chunk))
   readonly kind = 'stream' as const
   readonly transport: string
   readonly localAddress: string
   readonly remoteAddress: string
-  readonly channelBinding?: Uint8Array
-  readonly peerCertificates?: readonly Uint8Array[]
+  // Only TLS has these, so the other streams get no fields for them.
+  declare readonly channelBinding?: Uint8Array
+  declare readonly peerCertificates?: readonly Uint8Array[]
   readonly #socket: Socket
   readonly #beneath: Socket
   readonly #canReset: boolean
@@ -110,7 +112,7 @@ export class NetStream implements ByteStream {
     if (this.#handlers !== undefined) throw attachedTwiceError()
     this.#handlers = handlers
     if (this.#missedDrain || this.#isClosed) queueMicrotask(() => this.#catchUp())
-    this.#socket.on('data', this.#onData)
+    this.#socket.on('data', NetStream.#dataListener)
     if (!this.#isPaused) this.#socket.resume()
   }
 
@@ -156,7 +158,7 @@ export class NetStream implements ByteStream {
     return this.#isDestroyed || this.#socket.destroyed
   }
 
-  readonly #onData = (chunk: Uint8Array): void => {
+  #onData(chunk: Uint8Array): void {
     // After `destroy` in a handler, Node.js still emits what it has already read.
     if (this.#isDestroyed) return
     // The receiver may release the memory.
@@ -232,8 +234,10 @@ export class NetStream implements ByteStream {
   }
 }
 
-function listenerOf(handle: (stream: NetStream, cause: Error) => void): (cause: Error) => void {
-  return function (this: Socket, cause) {
-    handle(streams.get(this) as NetStream, cause)
+function listenerOf<Value = Error>(
+  handle: (stream: NetStream, value: Value) => void,
+): (value: Value) => void {
+  return function (this: Socket, value) {
+    handle(streams.get(this) as NetStream, value)
   }
 }
