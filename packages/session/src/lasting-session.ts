@@ -51,7 +51,7 @@ export interface SessionParameters {
   readonly handlers: SessionHandlers
 }
 
-interface Standing extends Pick<Admitted, 'roles' | 'capabilities' | 'expiresMs'> {
+interface Standing extends Pick<Admitted, 'capabilities' | 'expiresMs'> {
   readonly credentials: Credentials | undefined
   readonly postQuantumKey: string | undefined
 }
@@ -61,7 +61,8 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   readonly #connection: Connection
   readonly #handlers: SessionHandlers
   readonly #terms: Terms
-  /** Undefined for a peer without roles, credentials and limits. */
+  readonly #roles: readonly string[]
+  /** Undefined for a peer without credentials and limits. */
   readonly #standing: Standing | undefined
   /** Transcript ‖ peer record if it is packed, with one byte per character. */
   readonly #names: string
@@ -93,9 +94,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     this.#terms = termsOf(established, isInitiator)
     const { roles, capabilities, expiresMs } = admission
     const { credentials, postQuantumKey } = established
-    const isPlain = roles.length === 0 && credentials === undefined && !postQuantumKey
+    const isPlain = credentials === undefined && !postQuantumKey
     const isUnlimited = capabilities === undefined && expiresMs === undefined
-    const standing = { roles, capabilities, expiresMs, credentials, postQuantumKey }
+    const standing = { capabilities, expiresMs, credentials, postQuantumKey }
+    this.#roles = roles.length === 0 ? noRoles : roles
     this.#standing = isPlain && isUnlimited ? undefined : standing
     const packed = peer.encoded.length > packedRecordBytesMax ? [] : [peer.encoded]
     this.#names = latin1Decode(concatBytes(established.transcript, ...packed))
@@ -132,7 +134,7 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   }
 
   get roles(): readonly string[] {
-    return this.#standing?.roles ?? noRoles
+    return this.#roles
   }
 
   get capabilities(): CapabilityMask | undefined {
@@ -318,7 +320,10 @@ export class LastingSession implements SessionOwner, Phase, Beating {
   // ── Rest ───────────────────────────────────────────────────────────────────────────────────────────────
 
   beat(): boolean {
-    this.#awake().liveness.beat()
+    const core = this.#awake()
+    core.liveness.beat()
+    // After a ping, the pong does this.
+    core.napOn()
     if (this.isOpen) this.#environment.heartbeat.woke(this)
     return this.isOpen
   }

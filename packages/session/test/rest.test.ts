@@ -205,6 +205,19 @@ test('a session at rest can be closed, expelled and lost', async () => {
   assert.throws(() => expelling.near.exportSecret('test', new Uint8Array(0)))
 })
 
+test('a session whose heartbeat needs no ping hibernates again at once', async () => {
+  const clock = new VirtualClock()
+  // The peer pings so often that this side never has to.
+  const { near } = await connect(party({ clock }), party({ clock, heartbeatIntervalMs: 13_000 }))
+  await clock.advance(longMs)
+  for (let ms = 0; ms < 3 * heartbeatIntervalMs; ms += quietMs) {
+    await clock.advance(quietMs)
+    await until(() => near.isResting)
+  }
+  assert.ok(near.isOpen)
+  await near.close()
+})
+
 test('sessions that began one after the other share their heartbeats', async () => {
   const clock = new VirtualClock()
   const [alice, bob] = [party({ clock }), party({ clock, heartbeatIntervalMs: 1e9 })]
