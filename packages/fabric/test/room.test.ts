@@ -27,7 +27,7 @@ function fullLink(clock: VirtualClock, { answers, reads }: Peer) {
     ping: () => (answers ? Promise.resolve(1) : new Promise(() => {})),
     copyQueued() {},
   } as unknown as Session
-  return new Link(session, {} as Gate, { handshakeMs: 1, openedMs: 0 })
+  return new Link(session, { gate: () => ({}) as Gate }, { handshakeMs: 1, openedMs: 0 })
 }
 
 async function waited(peer: Peer, drainsAfterMs = Number.POSITIVE_INFINITY) {

@@ -49,7 +49,7 @@ export interface GuardOptions extends RuleChanges {
   readonly isOutsider?: ((agent: AgentId) => boolean) | undefined
   /** Makes the final decision about each new session. */
   readonly engine?: PolicyEngine | undefined
-  /** Called when a peer sends a message type for the first time in a session or under new rules. */
+  /** Called when a peer sends a message type for the first time in a session, after hibernation or under new rules. */
   readonly used?: ((agent: AgentId, type: string) => void) | undefined
 }
 

@@ -27,7 +27,7 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
     if (host === undefined || older === undefined || session.isInitiator || !session.isOpen)
       continue
     const { bytesReceived } = session.stats
-    const tripMs = Math.max(next.handshakeMs, health.roundTripMs ?? 0)
+    const tripMs = Math.max(next.handshakeMs, health?.roundTripMs ?? 0)
     session.ping().catch(() => {})
     const reason =
       older === host

@@ -128,7 +128,8 @@ export class AddressBook {
     if (dropped !== undefined) this.#peers.delete(dropped)
     this.#peers.set(peer.agent, {
       agent: peer.agent,
-      addresses,
+      // The record often has the same list, which then is not kept twice.
+      addresses: record?.addresses.join() === addresses.join() ? record.addresses : addresses,
       staticKey: newer?.staticKey ?? old?.staticKey,
       sequence: newer?.sequence ?? newer?.record?.sequence ?? old?.sequence,
       name: peer.name ?? known?.name,

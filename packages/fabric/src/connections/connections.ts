@@ -86,9 +86,12 @@ export class Connections {
   /** The number of callers that wait for a session, by peer. Later callers do not overtake them. */
   readonly #waiting = new Map<AgentId, number>()
   readonly #dials: SharedDials
+  /** The prototype of the handlers of all sessions, each of which keeps its own. */
+  readonly #handlers: SessionHandlers
   #pastTraffic: Traffic = { messagesSent: 0, messagesReceived: 0, bytesSent: 0, bytesReceived: 0 }
 
   constructor(parts: ConnectionParts) {
+    this.#handlers = { ...parts.handlers, closed: this.#closed, silent: this.#silent }
     this.#parts = parts
     this.book = parts.known
     const { environment, transport, closing, hiding } = parts
@@ -234,11 +237,11 @@ export class Connections {
 
   /** Handlers that register the session as a link before its first message is dispatched. */
   adoption(startedMs: number): { promise: Promise<Link>; adopt: SessionHandlers } {
-    const { environment, guard, handlers } = this.#parts
+    const { environment, guard } = this.#parts
     const { promise, resolve } = Promise.withResolvers<Link>()
     const opened = (session: Session) => {
-      // The session keeps its handlers, and with this one all that it refers to.
-      adopt.opened = ignore
+      // Otherwise the session would keep all that this function refers to.
+      Object.assign(adopt, { opened: ignore })
       const { agent } = session.peer
       if (!session.isInitiator && this.links.count(agent) >= limits.sessionsOfPeerMax) {
         void session.close('SESSION_GOING_AWAY', 'too many sessions')
@@ -246,10 +249,7 @@ export class Connections {
       }
       const openedMs = environment.clock.monotonicMs()
       const handshakeMs = openedMs - startedMs
-      const link = new Link(session, guard.gate(agent, session, session.remoteAddress), {
-        handshakeMs,
-        openedMs,
-      })
+      const link = new Link(session, guard, { handshakeMs, openedMs })
       // If either side is replacing an older session, that one hands over before anything is sent
       // in this one.
       this.links.add(link)
@@ -271,7 +271,7 @@ export class Connections {
       resolve(link)
       this.#parts.changed(agent)
     }
-    const adopt = { ...handlers, opened, closed: this.#closed, silent: this.#silent }
+    const adopt = { __proto__: this.#handlers, opened } as unknown as SessionHandlers
     return { promise, adopt }
   }
 
@@ -355,7 +355,7 @@ export class Connections {
   #unhealthy(link: Link, fault: HealthFault): void {
     const { clock } = this.#parts.environment
     const { agent } = link.session.peer
-    const { roundTripMs } = link.health
+    const roundTripMs = link.health?.roundTripMs
     const canDial = this.hasAddress(agent)
     // If the peer cannot be called, a bad session is better than none.
     link.isUnhealthy = canDial

@@ -1,17 +1,17 @@
 // The sessions of an agent, by peer. There may be several with one peer: messages take the oldest
 // usable one. A session that is unhealthy or being replaced gets no new messages.
 
-import type { Gate } from '@myelin/guard'
+import type { Gate, Guard } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
-import { Health } from './health.ts'
+import type { Health } from './health.ts'
 
 export class Link {
   readonly session: Session
-  readonly gate: Gate
   readonly handshakeMs: number
   readonly openedMs: number
-  readonly health = new Health()
+  /** Made at the first check that finds the session awake. */
+  health: Health | undefined
   /** When the session was last seen to be active. */
   activeMs: number
   /** The session's activity counter at that time. */
@@ -37,17 +37,35 @@ export class Link {
   datagramUses = 0
   /** Settles when the replaced session has delivered everything to the peer. */
   after: Promise<void> | undefined
+  readonly #guard: Pick<Guard, 'gate'>
+  #gate: Gate | undefined
   #postedType: string | undefined
   /** Made with the second type, because a set takes 150 bytes. */
   #earlierTypes: Set<string> | undefined
   #drain: PromiseWithResolvers<void> | undefined
 
-  constructor(session: Session, gate: Gate, times: { handshakeMs: number; openedMs: number }) {
+  constructor(
+    session: Session,
+    guard: Pick<Guard, 'gate'>,
+    times: { handshakeMs: number; openedMs: number },
+  ) {
     this.session = session
-    this.gate = gate
+    this.#guard = guard
     this.handshakeMs = times.handshakeMs
     this.openedMs = times.openedMs
     this.activeMs = times.openedMs
+  }
+
+  /** Made on demand. The guard keeps what the peer has used of its limits. */
+  get gate(): Gate {
+    const { session } = this
+    this.#gate ??= this.#guard.gate(session.peer.agent, session, session.remoteAddress)
+    return this.#gate
+  }
+
+  /** Frees the gate with the decisions that it has cached, while the session hibernates. */
+  dropGate(): void {
+    this.#gate = undefined
   }
 
   /** Resolves when the session has room again, or has ended. */
@@ -97,7 +115,8 @@ export class Link {
 }
 
 export class Links {
-  readonly #byAgent = new Map<AgentId, Link[]>()
+  /** Most peers have one session, which needs no list. */
+  readonly #byAgent = new Map<AgentId, Link | Link[]>()
   readonly #bySession = new Map<Session, Link>()
 
   get size(): number {
@@ -111,7 +130,7 @@ export class Links {
   add(link: Link): void {
     const { agent } = link.session.peer
     this.#bySession.set(link.session, link)
-    this.#byAgent.set(agent, (this.#byAgent.get(agent) ?? []).concat(link))
+    this.#byAgent.set(agent, this.#byAgent.has(agent) ? [...this.all(agent), link] : link)
   }
 
   of(session: Session): Link | undefined {
@@ -121,7 +140,8 @@ export class Links {
   /** Returns the session that new messages take. */
   get(agent: AgentId): Link | undefined {
     const links = this.#byAgent.get(agent)
-    if (links === undefined) return undefined
+    if (!Array.isArray(links))
+      return links?.session.isOpen && !links.isUnhealthy ? links : undefined
     let retiring: Link | undefined
     for (const link of links) {
       if (!link.session.isOpen || link.isUnhealthy) continue
@@ -134,18 +154,18 @@ export class Links {
 
   /** Returns any open session, for messages that have to reach the peer in some way. */
   any(agent: AgentId): Link | undefined {
-    return this.get(agent) ?? this.#byAgent.get(agent)?.find((link) => link.session.isOpen)
+    return this.get(agent) ?? this.all(agent).find((link) => link.session.isOpen)
   }
 
   /** The number of sessions with one peer. */
   count(agent: AgentId): number {
-    return this.#byAgent.get(agent)?.length ?? 0
+    return this.all(agent).length
   }
 
   all(agent?: AgentId): Link[] {
     return agent === undefined
       ? [...this.#bySession.values()]
-      : [...(this.#byAgent.get(agent) ?? [])]
+      : [this.#byAgent.get(agent) ?? []].flat()
   }
 
   /** Open sessions that this agent dialled, without those whose replacements are counted. */
@@ -158,7 +178,7 @@ export class Links {
     if (link === undefined) return undefined
     this.#bySession.delete(session)
     const { agent } = session.peer
-    const rest = (this.#byAgent.get(agent) ?? []).filter((other) => other !== link)
+    const rest = this.all(agent).filter((other) => other !== link)
     if (rest.length === 0) this.#byAgent.delete(agent)
     else this.#byAgent.set(agent, rest)
     return link

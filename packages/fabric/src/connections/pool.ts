@@ -9,7 +9,7 @@ import { type Clock, type Timer, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
 import * as limits from '../limits.ts'
-import type { HealthFault } from './health.ts'
+import { Health, type HealthFault } from './health.ts'
 import type { Link, Links } from './links.ts'
 
 /** Settings of the session pool (docs/concepts/connections.md). */
@@ -237,8 +237,10 @@ export class Pool {
       if (link.isRetiring) retire(link)
       if (!link.session.isOpen) continue
       link.observe(nowMs)
+      if (link.session.isResting) link.dropGate()
+      else link.health ??= new Health()
       const isLeft = link.isUnhealthy || link.isRetiring
-      const fault = isLeft ? undefined : link.health.check(link.session, this.#options)
+      const fault = isLeft ? undefined : link.health?.check(link.session, this.#options)
       if (fault !== undefined) {
         this.#evicted.unhealthy += 1
         unhealthy(link, fault)

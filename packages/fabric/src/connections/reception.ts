@@ -127,7 +127,7 @@ export class Reception {
       const side = token && [...this.sides].find((one) => equalConstantTime(one.token, token))
       if (side === undefined) return this.#authorize(candidate)
       for (const name of Object.keys(handlers)) Reflect.deleteProperty(handlers, name)
-      Object.assign(handlers, side.handlers)
+      Object.setPrototypeOf(handlers, side.handlers)
       return side.authorize(candidate)
     }
     return { ...this.#accepting, authorize }

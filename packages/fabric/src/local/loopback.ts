@@ -36,6 +36,7 @@ export const openGate = {
   metered: () => true,
   mayBeTold: () => true,
 } as Partial<Gate> as Gate
+const openGuard = { gate: () => openGate }
 
 /** Takes what leaves the loopback. */
 export interface LoopbackOutlet {
@@ -140,7 +141,7 @@ export class Loopback {
         handlers: this.#farHandlers(),
       }),
     ])
-    this.#near = new Link(near, openGate, { handshakeMs: 0, openedMs: startMs })
+    this.#near = new Link(near, openGuard, { handshakeMs: 0, openedMs: startMs })
     this.#sender.pump(this.#fabric.id)
     return clock.monotonicMs() - startMs
   }
@@ -171,7 +172,7 @@ export class Loopback {
     let link: Link
     return {
       opened: (session) => {
-        link = new Link(session, openGate, { handshakeMs: 0, openedMs: 0 })
+        link = new Link(session, openGuard, { handshakeMs: 0, openedMs: 0 })
         this.#far = link
       },
       message: (message) => {

@@ -38,7 +38,7 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
     isDrained = true
   })
   const { session } = link
-  const timeoutMs = Math.max(peerSilenceMs, 4 * (link.health.roundTripMs ?? 0))
+  const timeoutMs = Math.max(peerSilenceMs, 4 * (link.health?.roundTripMs ?? 0))
   let heardMs = clock.monotonicMs()
   const deadline = new ProgressDeadline(Math.max(subscriberPatienceMs, session.outageMs), heardMs)
   while (!isDrained && !link.isStuck) {
