@@ -85,6 +85,7 @@ export class Releases {
 
   note(agent: AgentId, text: string | undefined): void {
     this.#told.delete(agent)
-    if (text !== undefined && releasePattern.test(text)) this.#told.take(agent, () => text)
+    if (text !== undefined && releasePattern.test(text))
+      this.#told.set(agent, text === this.own ? this.own : text)
   }
 }

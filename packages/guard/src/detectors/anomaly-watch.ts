@@ -13,7 +13,12 @@ import { FirstSeen } from './first-seen.ts'
 import { LeakyBucket } from './leaky-bucket.ts'
 import { MovingAverage } from './moving-average.ts'
 import { type RefusalRule, refusalRules } from './refusal-rules.ts'
-import { type TrafficSample, TrafficWatch } from './traffic-watch.ts'
+import {
+  addTrafficSample,
+  newTrafficLevels,
+  type TrafficLevels,
+  type TrafficSample,
+} from './traffic-watch.ts'
 
 /** Options of `AnomalyWatch`. */
 export interface AnomalyWatchOptions {
@@ -32,7 +37,7 @@ export class AnomalyWatch {
   readonly #options: AnomalyWatchOptions
   readonly #rules = new Map<string, RefusalRule[]>()
   readonly #buckets = new RecentMap<string, LeakyBucket>(watchedMax)
-  readonly #traffic = new RecentMap<AgentId, TrafficWatch>(watchedMax)
+  readonly #traffic = new RecentMap<AgentId, TrafficLevels>(watchedMax)
   readonly #uses = new FirstSeen(usesRememberedMax)
   readonly #arrivals = new RecentMap<AgentId, number>(watchedMax)
   readonly #networks: DistinctCount
@@ -87,7 +92,7 @@ export class AnomalyWatch {
 
   /** Call this with what a peer has sent in the last second. */
   sent(agent: AgentId, sample: TrafficSample): void {
-    const anomaly = this.#traffic.take(agent, () => new TrafficWatch()).add(sample)
+    const anomaly = addTrafficSample(this.#traffic.take(agent, newTrafficLevels), sample)
     if (anomaly === undefined) return
     const { messages, bytes } = sample
     const what = anomaly === 'burst' ? 'far more than usual' : 'more than usual for minutes'

@@ -32,40 +32,48 @@ const measureNumbers = stepsAt + averageNumbers
 
 export type TrafficAnomaly = 'burst' | 'rise'
 
-export class TrafficWatch {
-  /** The measure of messages, then that of bytes. As objects they would take 800 bytes for each peer. */
-  readonly #numbers: number[] = new Array(2 * measureNumbers).fill(0)
+/** The measure of messages, then that of bytes. As objects they would take 800 bytes for each peer. */
+export type TrafficLevels = number[]
 
-  add({ messages, bytes }: TrafficSample): TrafficAnomaly | undefined {
-    const one = this.#measure(0, messages, messagesMin)
-    return this.#measure(measureNumbers, bytes, bytesMin) ?? one
-  }
+export function newTrafficLevels(): TrafficLevels {
+  return new Array(2 * measureNumbers).fill(0)
+}
 
-  #measure(at: number, amount: number, min: number): TrafficAnomaly | undefined {
-    const numbers = this.#numbers
-    const score = addToAverage(ofSeconds, numbers, at + usualAt, Math.log1p(amount)) ?? 0
-    const isHigh = score > burstScoreMin && amount >= min
-    const secondsHigh = isHigh ? (numbers[at + secondsHighAt] as number) + 1 : 0
-    numbers[at + secondsHighAt] = secondsHigh
-    const isRising = this.#addToStep(at, amount, min)
-    // Each burst is reported once. It ends with a normal second.
-    if (secondsHigh === burstSecondsMin) return 'burst'
-    return isRising ? 'rise' : undefined
-  }
+export function addTrafficSample(
+  numbers: TrafficLevels,
+  { messages, bytes }: TrafficSample,
+): TrafficAnomaly | undefined {
+  const one = measure(numbers, 0, messages, messagesMin)
+  return measure(numbers, measureNumbers, bytes, bytesMin) ?? one
+}
 
-  #addToStep(at: number, amount: number, min: number): boolean {
-    const numbers = this.#numbers
-    const sum = (numbers[at + sumAt] as number) + amount
-    const seconds = (numbers[at + secondsAt] as number) + 1
-    const isOver = seconds >= stepSeconds
-    numbers[at + sumAt] = isOver ? 0 : sum
-    numbers[at + secondsAt] = isOver ? 0 : seconds
-    if (!isOver) return false
-    const mean = sum / stepSeconds
-    const score = addToAverage(ofSteps, numbers, at + stepsAt, Math.log1p(mean))
-    // A single large step is a burst. A rise has to last.
-    const isRising =
-      score !== undefined && addToSum(ofRise, numbers, at + riseAt, Math.min(stepScoreMax, score))
-    return isRising && mean >= min / 10
-  }
+function measure(
+  numbers: TrafficLevels,
+  at: number,
+  amount: number,
+  min: number,
+): TrafficAnomaly | undefined {
+  const score = addToAverage(ofSeconds, numbers, at + usualAt, Math.log1p(amount)) ?? 0
+  const isHigh = score > burstScoreMin && amount >= min
+  const secondsHigh = isHigh ? (numbers[at + secondsHighAt] as number) + 1 : 0
+  numbers[at + secondsHighAt] = secondsHigh
+  const isRising = addToStep(numbers, at, amount, min)
+  // Each burst is reported once. It ends with a normal second.
+  if (secondsHigh === burstSecondsMin) return 'burst'
+  return isRising ? 'rise' : undefined
+}
+
+function addToStep(numbers: TrafficLevels, at: number, amount: number, min: number): boolean {
+  const sum = (numbers[at + sumAt] as number) + amount
+  const seconds = (numbers[at + secondsAt] as number) + 1
+  const isOver = seconds >= stepSeconds
+  numbers[at + sumAt] = isOver ? 0 : sum
+  numbers[at + secondsAt] = isOver ? 0 : seconds
+  if (!isOver) return false
+  const mean = sum / stepSeconds
+  const score = addToAverage(ofSteps, numbers, at + stepsAt, Math.log1p(mean))
+  // A single large step is a burst. A rise has to last.
+  const isRising =
+    score !== undefined && addToSum(ofRise, numbers, at + riseAt, Math.min(stepScoreMax, score))
+  return isRising && mean >= min / 10
 }

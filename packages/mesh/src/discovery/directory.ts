@@ -35,6 +35,7 @@ interface Entry {
 
 /** Most agents are known from their session alone, so their entries share these lists. */
 const onlySession: readonly FoundBy[] = Object.freeze(['session'])
+const noAddresses: readonly string[] = Object.freeze([])
 const forever: readonly number[] = [Number.POSITIVE_INFINITY]
 
 /** The list of found agents. */
@@ -72,12 +73,10 @@ export class Directory implements Disposable {
     const old = entry?.found
     const untilMs = this.#clock.monotonicMs() + lifetimeMs
     const isNewer = (record?.sequence ?? -1) > (old?.record?.sequence ?? -1)
+    const all = [...new Set([...addresses, ...(old?.addresses ?? [])])]
     const found: FoundAgent = {
       agent,
-      addresses: [...new Set([...addresses, ...(old?.addresses ?? [])])].slice(
-        0,
-        foundAddressesMax,
-      ),
+      addresses: all.length === 0 ? noAddresses : all.slice(0, foundAddressesMax),
       ways: waysWith(old?.ways ?? [], way),
       record: isNewer ? record : old?.record,
       sinceMs: old?.sinceMs ?? this.#clock.wallMs(),

@@ -2,6 +2,7 @@
 // same key as long as that pass is valid. This trust is not stored: an agent that starts without
 // its mesh trusts none of the members.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Clock, Random, Timer } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MeshKey, PeerRecord, TrustStore } from '@myelin/identity'
@@ -59,6 +60,8 @@ export class MeshTrust implements Disposable {
   #timer: Timer | undefined
   #dueMs = Number.POSITIVE_INFINITY
   #lookAtSize = lookEvery
+  /** Most passes name the same roles, so their entries share one list. */
+  #lastRoles: readonly string[] = []
 
   constructor(parts: MeshTrustParts) {
     this.key = parts.key
@@ -91,7 +94,14 @@ export class MeshTrust implements Disposable {
     // Two sessions of one agent may show different passes. Each change makes all sessions be judged again.
     if ((before?.expiresMs ?? 0) >= expiresMs) return
     if (before === undefined) this.#makeRoom()
-    trust.lend({ agent, roles, source: 'mesh', addedMs: before?.addedMs ?? nowMs, expiresMs })
+    if (!isDeepStrictEqual(roles, this.#lastRoles)) this.#lastRoles = roles
+    trust.lend({
+      agent,
+      roles: this.#lastRoles,
+      source: 'mesh',
+      addedMs: before?.addedMs ?? nowMs,
+      expiresMs,
+    })
     if (before === undefined)
       log.record({ kind: 'agent-joined', severity: 'info', agent, detail: 'by its mesh pass' })
     this.#plan(expiresMs)
