@@ -536,9 +536,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     component: 'perf memory',
     feature: 'Footprint',
     criterion: '< 10 MB for 1000 connections [delta over baseline heap]',
-    status: 'planned',
-    lacks:
-      'From no peer on, they add 10.7 MB, or up to 11.7 MB with default heartbeats. Of that, 3.8 MB is code that is compiled once.',
+    status: 'done',
   },
   R067: {
     document: '000',

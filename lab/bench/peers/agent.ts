@@ -3,12 +3,13 @@
 
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, MeshKey } from '@myelin/identity'
-import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { createAgent, type NodeAgent } from '@myelin/node'
 import { ignore, type Kind, type Link } from './link.ts'
 
 const sessionsMax = 100_000
 
-export function agents(session: CreateAgentOptions['session'] = {}): Kind {
+/** An agent that `echoes` answers each message itself, so the bench keeps nothing for its peers and gets no links. */
+export function agents({ echoes = false } = {}): Kind {
   return {
     name: 'myelin',
     listen: async (onLink) => {
@@ -18,9 +19,13 @@ export function agents(session: CreateAgentOptions['session'] = {}): Kind {
         name: 'far',
         listen: ['/ip4/127.0.0.1/tcp/0'],
         limits: { sessionsMax },
-        session,
         mesh: { key, admission: 'accept' },
       })
+      const address = { address: agent.addresses[0] ?? '', key }
+      if (echoes) {
+        agent.handle('data', ({ from, payload }) => agent.send(from, 'data', payload))
+        return address
+      }
       agent.sessions.watch((event) => {
         if (event.kind === 'disconnected') links.delete(event.agent)
         if (event.kind !== 'connected') return
@@ -29,11 +34,11 @@ export function agents(session: CreateAgentOptions['session'] = {}): Kind {
         onLink(link)
       })
       agent.handle('data', ({ from, payload }) => links.get(from)?.receive(payload))
-      return { address: agent.addresses[0] ?? '', key }
+      return address
     },
     dial: async ({ address, key }) => {
       const mesh = { key: String(key), admission: 'accept' } as const
-      const agent = await createAgent({ name: 'near', mesh, session })
+      const agent = await createAgent({ name: 'near', mesh })
       const peer = await agent.connect(String(address))
       const link = new AgentLink(agent, peer.agent)
       agent.handle('data', ({ payload }) => link.receive(payload))

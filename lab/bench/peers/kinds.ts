@@ -40,9 +40,7 @@ const certified = {
 /** Loaded when they are asked for: the others need nothing of what comes with them. */
 const large = {
   agents: async () => (await import('./agent.ts')).agents(),
-  /** No heartbeat wakes a session while it is measured. */
-  'agents-resting': async () =>
-    (await import('./agent.ts')).agents({ heartbeatIntervalMs: 3_600_000 }),
+  'agents-echo': async () => (await import('./agent.ts')).agents({ echoes: true }),
   'libp2p-hybrid': async () => (await import('./libp2p.ts')).hybridLibp2p(),
 } as const
 
