@@ -113,6 +113,10 @@ test(
     }
     const forgeries = [
       () => change(ann, 'certificates', { revoked_ms: null, reason: null }),
+      () => change(ann, 'certificates', { reason: 'removeFromCRL' }),
+      () => change(ann, 'certificates', { reason: 'superseded' }),
+      () => change(ann, 'certificates', { revoked_ms: 1 }),
+      () => change(ann, 'certificates', { revoked_ms: 2 ** 45 }),
       () => [1, ['certificates', base64urlEncode(serial)]],
       () => change(ann, 'issuers', { list_number: 0 }),
       () => [1, ['lists', 'europe-1', ann.lists.newest('europe-1')?.number]],

@@ -72,7 +72,7 @@ async function upload(
   options: SnapshotOptions & { readonly isUndoable: boolean; readonly nowMs: number },
 ): Promise<void> {
   try {
-    const table = invalidTableOf(replica.store.snapshot(options.nowMs).changes, options.keys)
+    const table = invalidTableOf(replica.store.snapshot(options.nowMs).changes, options)
     if (table !== undefined)
       throw refusal(
         'register_unfit',

@@ -22,6 +22,7 @@ export interface Update {
   readonly isSnapshot: boolean
   /** The fingerprints of the keys of which the member has a share. */
   readonly keys: readonly string[]
+  readonly nowMs: number
 }
 
 /** SQLITE_CONSTRAINT and SQLITE_MISMATCH. */
@@ -41,7 +42,7 @@ export function applyChanges(database: Database, update: Update): TimedEvent[] {
   for (const change of tableNames.flatMap((table) => byTable.get(table) ?? [])) {
     const before = readRow(database, change.table, change.key)
     if (encodeChange({ ...change, row: before }) === encodeChange(change)) continue
-    requireValid(change, { keys: update.keys, issuerOf })
+    requireValid(change, { keys: update.keys, nowMs: update.nowMs, issuerOf })
     write(database, change)
     events.push(...eventsOf(before, change))
   }

@@ -12,12 +12,14 @@ import {
   modernAlgorithms,
   revocationReasons,
 } from '@myelin/identity/x509'
+import { clockSkewMs } from '../limits.ts'
 import { keyFingerprint } from '../revocation/trust-bundle.ts'
 import { invalidChange, type Row, type RowChange, type Table } from './row-changes.ts'
 
 export interface RuleParts {
   /** The fingerprints of the keys of which the member has a share. */
   readonly keys: readonly string[]
+  readonly nowMs: number
   /** Returns the certificate of an issuer in the register. */
   issuerOf(label: string): Certificate | undefined
 }
@@ -35,7 +37,7 @@ const successions: Record<Table, (before: Row, after: Row | undefined) => boolea
     after !== undefined &&
     after.subject === before.subject &&
     equalBytes(bytesOf(after.certificate), bytesOf(before.certificate)) &&
-    (before.revoked_ms === null || after.revoked_ms !== null),
+    (before.revoked_ms === null || keepsRevocation(before, after)),
   lists: () => true,
   tokens: () => true,
   bundles: (before, after) => after?.text === before.text,
@@ -66,13 +68,13 @@ export function requireValid({ table, row }: RowChange, parts: RuleParts): void 
 /** Returns the table of the first row that a new replica would refuse, or undefined. */
 export function invalidTableOf(
   snapshot: readonly RowChange[],
-  keys: readonly string[],
+  { keys, nowMs }: Omit<RuleParts, 'issuerOf'>,
 ): Table | undefined {
   const issuers = snapshot.flatMap(({ table, row }) =>
     table === 'issuers' && row ? [[row.label, chainOf(row)[0]] as const] : [],
   )
   const byLabel = new Map(issuers)
-  const parts: RuleParts = { keys, issuerOf: (label) => byLabel.get(label) }
+  const parts: RuleParts = { keys, nowMs, issuerOf: (label) => byLabel.get(label) }
   return snapshot.find(({ table, row }) => row && !validities[table](row, parts))?.table
 }
 
@@ -95,7 +97,24 @@ function isSharedIssuer(row: Row, { keys }: RuleParts): boolean {
   return chain.length > 0 && isShared && isNamed && chain.every(isSigned)
 }
 
-function isSignedCertificate(row: Row, { issuerOf }: RuleParts): boolean {
+/**
+ * After a lost log, two members may have revoked a certificate apart. An earlier time or the reason
+ * `superseded` would let its name be enrolled again.
+ */
+function keepsRevocation(before: Row, after: Row): boolean {
+  const isWeaker = after.reason === 'superseded' && before.reason !== 'superseded'
+  return (
+    after.revoked_ms !== null && Number(after.revoked_ms) >= Number(before.revoked_ms) && !isWeaker
+  )
+}
+
+/** The members sign no list with another entry, so one would end the lists of its issuer. */
+function isListable({ reason, revoked_ms }: Row, nowMs: number): boolean {
+  const isKnown = Object.hasOwn(revocationReasons, String(reason)) && reason !== 'removeFromCRL'
+  return isKnown && Number(revoked_ms) >= 0 && Number(revoked_ms) <= nowMs + clockSkewMs
+}
+
+function isSignedCertificate(row: Row, { issuerOf, nowMs }: RuleParts): boolean {
   const decoded = decodeCertificate(bytesOf(row.certificate))
   const issuer = issuerOf(String(row.issuer))
   return (
@@ -103,7 +122,7 @@ function isSignedCertificate(row: Row, { issuerOf }: RuleParts): boolean {
     issuer !== undefined &&
     equalBytes(decoded.value.serialNumber, bytesOf(row.serial)) &&
     decoded.value.notAfterMs === row.not_after_ms &&
-    (row.revoked_ms === null || Object.hasOwn(revocationReasons, String(row.reason))) &&
+    (row.revoked_ms === null || isListable(row, nowMs)) &&
     checkSignature(decoded.value, issuer, modernAlgorithms) === undefined
   )
 }

@@ -55,7 +55,8 @@ export class RegisterReplica implements Replication {
       if (blocks.length === 0) return
       const changes = blocks.flatMap(decodeBlock)
       const bytes = lengthOf(blocks)
-      if (this.store.advance({ from, to: head, bytes, changes, isSnapshot, keys })) return
+      const nowMs = this.#parts.clock.wallMs()
+      if (this.store.advance({ from, to: head, bytes, changes, isSnapshot, keys, nowMs })) return
     }
   }
 
@@ -82,7 +83,7 @@ export class RegisterReplica implements Replication {
     const to = await registerLog.append(from, blocks, { isSnapshot: true, overwrites })
     if (to === undefined) return false
     const bytes = lengthOf(blocks)
-    this.store.advance({ from, to, bytes, changes, isSnapshot: true, keys })
+    this.store.advance({ from, to, bytes, changes, isSnapshot: true, keys, nowMs: clock.wallMs() })
     return true
   }
 
@@ -104,7 +105,12 @@ export class RegisterReplica implements Replication {
   }
 
   async #commit({ position: from, changes, events }: Trial<unknown>): Promise<boolean> {
-    const update = { changes, isSnapshot: false, keys: this.#keys }
+    const update = {
+      changes,
+      isSnapshot: false,
+      keys: this.#keys,
+      nowMs: this.#parts.clock.wallMs(),
+    }
     if (changes.length === 0)
       return (
         events.length === 0 || this.store.advance({ ...update, from, to: from, bytes: 0, events })
