@@ -19,8 +19,8 @@ interface Terms {
   readonly isFailing?: boolean
 }
 
-/** Returns what happens to a job on a disk whose speed the keeper has learnt. */
-async function eventsOf(t: TestContext, terms: Terms = {}): Promise<string[]> {
+/** A keeper that has learnt the speed of its disk, and a worker with two slots. */
+async function sceneOf(t: TestContext, terms: Terms = {}) {
   const events: string[] = []
   let [nowMs, isFailing] = [0, false]
   const sync = (): void => {
@@ -41,10 +41,18 @@ async function eventsOf(t: TestContext, terms: Terms = {}): Promise<string[]> {
   })
   const keeper = keepers(t).open()
   for (let i = 0; i < 20; i += 1) await keeper.submit(caller, order({ queue: 'other' }))
-  keeper.serve({ ...linkOf(() => events.push('given')), ...terms.link }, []).limit(1)
+  const link = linkOf(({ input }) => events.push(`given${input.join('')}`))
+  const revoke = () => void events.push('revoked')
+  keeper.serve({ ...link, concurrency: 2, revoke, ...terms.link }, []).limit(2)
   await turn()
   events.length = 0
   isFailing = terms.isFailing === true
+  return { keeper, events }
+}
+
+/** Returns what happens to one job. */
+async function eventsOf(t: TestContext, terms: Terms = {}): Promise<string[]> {
+  const { keeper, events } = await sceneOf(t, terms)
   await keeper.submit(terms.caller ?? caller, order({ attempts: 3, ...terms.order })).then(
     () => events.push('confirmed'),
     (error) => events.push(error.code),
@@ -80,3 +88,24 @@ for (const [which, terms] of Object.entries(waiting))
       ['synced', 'given'],
     )
   })
+
+test('no job overtakes one that has to wait for the sync', async (t) => {
+  const { keeper, events } = await sceneOf(t)
+  const orders = [1, 3].map((attempts) => order({ attempts, input: Uint8Array.of(attempts) }))
+  await Promise.all(orders.map((one) => keeper.submit(caller, one)))
+  await turn()
+  assert.deepEqual(events, ['synced', 'given1', 'given3'])
+})
+
+test('no job overtakes the cancellation of another', async (t) => {
+  const { keeper, events } = await sceneOf(t)
+  const first = order({ attempts: 3 })
+  await keeper.submit(caller, first)
+  events.length = 0
+  await Promise.all([
+    keeper.act(caller, first.id, 'cancel'),
+    keeper.submit(caller, order({ attempts: 3 })),
+  ])
+  await turn()
+  assert.deepEqual(events, ['synced', 'revoked', 'given'])
+})

@@ -169,6 +169,7 @@ export class Leases {
       : entry.state === 'cancelled'
         ? cancelledJob(run.id)
         : lostLease(run.id)
+    if (reason !== undefined) this.#parts.store().tryTo(({ rows }) => rows.early.hold())
     this.#whenDurable(() => {
       this.#ending.delete(run)
       if (reason !== undefined) run.worker?.link.revoke(run, reason)
@@ -272,7 +273,9 @@ export class Leases {
     // A handler in this process would hold up the sync, and a crash must not forget a limited start.
     const mustWait = worker.link.agent === this.#parts.self || rows.limits.rates.has(entry.queue)
     const early = mustWait ? undefined : rows.early.whenSendable(entry.id)
-    return early === undefined ? rows.settled() : Promise.race([early, rows.settled()])
+    if (early !== undefined) return Promise.race([early, rows.settled()])
+    rows.early.hold()
+    return rows.settled()
   }
 
   #add(entry: JobEntry, leftMsMin = 0): Run {
