@@ -213,6 +213,9 @@ export class MailDatabase implements MailStore {
   outgoing(name: LaneName, from: number, limits: ReadLimits): readonly Mail[] {
     const lane = this.#find(name)
     if (lane === undefined) return []
+    // A mail must not leave without a change that has followed it in its turn.
+    if (this.#unwritten.of(lane)?.hasLeft === false && this.#hasOtherChanges())
+      this.#writeUnwritten()
     const unwritten = this.#unwritten.of(lane)
     if (unwritten !== undefined) {
       unwritten.hasLeft = true

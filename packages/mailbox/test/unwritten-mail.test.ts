@@ -97,6 +97,16 @@ test('a mail does not leave before an earlier change of the store is durable', a
   assert.deepEqual(await during, [1, 2])
 })
 
+test('nor does it leave before a later change of its turn is', async (t) => {
+  const { send, disk, inbox, alice } = await lazyScene(t)
+  disk.held = turns()
+  const during = disk.held.then(inbox)
+  const sending = send(3)
+  alice().store.note('answered', 'yes')
+  await sending
+  assert.deepEqual(await during, [1, 2])
+})
+
 test('a second mail leaves only when the one in flight is durable', async (t) => {
   const { send, disk, inbox, holdReceipts } = await lazyScene(t)
   const release = holdReceipts()
