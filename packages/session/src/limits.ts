@@ -155,7 +155,7 @@ export const partCopiedBytesMax = recordBytesMax / 2
 export const sendHighWaterBytes = 1 * mib
 /** Queued bytes above which a message is refused. */
 export const sendQueueBytesMax = 2 * messageBytesMax
-/** Spare buffers that a process keeps for the copies of queued messages, and again for encrypted records. */
+/** Spare buffers that a process keeps for the copies of queued messages, and again for each size of encrypted records. */
 export const sparesBytesMax = 4 * mib
 /** The largest record for a peer that has invited large ones. */
 export const largeRecordBytesMax = 256 * kib

@@ -5,12 +5,15 @@ import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { kib, mib } from '@myelin/base'
 import { defaultAbilities, type SessionEnvironment } from '@myelin/session'
+import { streamFlags } from '@myelin/wire'
+import { Connection } from '../src/connection.ts'
 import { largeRecordBytesMax, recordBytesMax } from '../src/limits.ts'
+import { acceptLargeRecords } from '../src/messages/large-records.ts'
 import { SendWindow } from '../src/messages/send-window.ts'
 import { RecordSealer } from '../src/records/record-cipher.ts'
 import { connect, party, until } from './pair.ts'
 import { rogueSession } from './rogue.ts'
-import { endOf, message } from './rogue-frames.ts'
+import { endOf, message, stream } from './rogue-frames.ts'
 
 const abilities = { ...defaultAbilities, extensions: ['requests'] } as const
 
@@ -62,4 +65,36 @@ test('a large record without an invitation ends the session', async () => {
   rogue.send(message(0, 1, 1, new Uint8Array(recordBytesMax)))
   assert.equal(await endOf(bob, rogue), 'SESSION_PROTOCOL')
   assert.equal(bob.messages.length, 0)
+})
+
+test('a chunk of a stream does not keep a large record in memory', async (t) => {
+  const { beginRecords } = Connection.prototype
+  t.mock.method(Connection.prototype, 'beginRecords', function (this: Connection, buffers: never) {
+    beginRecords.call(this, buffers)
+    this.readLargeRecords()
+  })
+  const bob = party()
+  const rogue = await rogueSession(party(), bob)
+  t.after(() => rogue.stream.destroy())
+  rogue.send(stream(streamFlags.open, 0, new Uint8Array(32 * kib)), new Uint8Array(200 * kib))
+  await until(() => bob.streams.length === 1)
+  const chunk = await bob.streams[0]?.[Symbol.asyncIterator]().next()
+  assert.equal(chunk?.value.buffer.byteLength, 32 * kib)
+})
+
+test('an invitation counts neither on a padded path nor with the suites none and own', () => {
+  const accepts = (isPadded: boolean, suite: 'aes-256-gcm' | 'none' | 'own') => {
+    const connection = { stream: { transport: 'tcp', isPadded } } as unknown as Connection
+    acceptLargeRecords(connection, suite)
+    return connection.writesLargeRecords
+  }
+  assert.deepEqual(
+    [
+      accepts(false, 'aes-256-gcm'),
+      accepts(true, 'aes-256-gcm'),
+      accepts(false, 'none'),
+      accepts(false, 'own'),
+    ],
+    [true, false, false, false],
+  )
 })

@@ -10,11 +10,12 @@ import {
   type SettingsFrame,
   streamCreditBytes,
 } from '@myelin/wire'
-import { inviteLargeRecords, largeRecordsNote, RoamingStream } from '#platform'
+import { acceptLargeRecords, inviteLargeRecords, RoamingStream } from '#platform'
 import type { Connection } from '../connection.ts'
 import type { EarlyMessage } from '../handshake/early-data.ts'
 import { partCopiedBytesMax, pingsMax } from '../limits.ts'
 import { IncomingMessage, type MessageKind, type MessageOwner } from '../messages/incoming.ts'
+import { largeRecordsNote } from '../messages/large-records.ts'
 import { MessageRun } from '../messages/message-run.ts'
 import { type Priority, priorities, priorityOf } from '../messages/outbox.ts'
 import type { Receiver } from '../messages/receiver.ts'
@@ -25,6 +26,7 @@ import type { Sender } from '../messages/sender.ts'
 import { ServedRequest, type ServedRequests } from '../messages/served.ts'
 import { carriesTraces, PendingTraces, traceNoteMin } from '../messages/trace-notes.ts'
 import type { TypeNames } from '../messages/type-names.ts'
+import { sealedRecordBytesMax } from '../records/record-cipher.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
 import type { Session } from '../session.ts'
 import type { SessionEnvironment, SessionHandlers } from '../session-options.ts'
@@ -156,7 +158,8 @@ export class FrameRouter implements FrameSink {
     // around the window.
     if (payload.length === 0) receiver.release(streamCreditBytes)
     // A short chunk may wait for long, and must not keep its whole record in memory.
-    const isCopied = payload.length < partCopiedBytesMax
+    const isCopied =
+      payload.length < partCopiedBytesMax || payload.buffer.byteLength > sealedRecordBytesMax
     if (isCopied) this.#reader.noteCopy(payload.length)
     else this.#reader.keepRecord()
     const chunk = isCopied ? new Uint8Array(payload) : payload
@@ -226,7 +229,7 @@ export class FrameRouter implements FrameSink {
     if (!takesNotes) lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
     else if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
     else if (note === requestNotes.credit && value === largeRecordsNote)
-      this.#parts.connection.writesLargeRecords = true
+      acceptLargeRecords(this.#parts.connection, this.#parts.owner.agreement.suite)
     else if (note === requestNotes.credit && value >= traceNoteMin) this.#noteTrace(id, value)
     else served.note(note, id, value, this.#liveness.lastHeardMs)
   }

@@ -24,10 +24,20 @@ export function inviteLargeRecords(
   { messageBytes, suite, unusedId }: Arrival,
 ): Uint8Array | undefined {
   if (messageBytes < largeRecordBytesMax || connection.readsLargeRecords) return undefined
-  // The memory for them must not hold plaintext, and a program's own cipher may not expect them.
-  if (suite === 'none' || suite === 'own') return undefined
-  // On an anonymous path, the note would reveal something about the release.
-  if (!carriesTraces(connection.stream)) return undefined
+  if (!mayHaveLargeRecords(connection, suite)) return undefined
   connection.readLargeRecords()
   return encodeFrame.requestNote(requestNotes.credit, unusedId, largeRecordsNote)
+}
+
+/** Takes the peer's invitation. */
+export function acceptLargeRecords(connection: Connection, suite: SuiteName): void {
+  connection.writesLargeRecords = mayHaveLargeRecords(connection, suite)
+}
+
+/**
+ * The memory for them must not hold plaintext, and a program's own cipher may not expect them. On an
+ * anonymous path, they would reveal something about the release.
+ */
+function mayHaveLargeRecords({ stream }: Connection, suite: SuiteName): boolean {
+  return suite !== 'none' && suite !== 'own' && carriesTraces(stream)
 }

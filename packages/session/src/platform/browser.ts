@@ -15,7 +15,7 @@ export { Absent as beginProof, Absent as Lanes, Absent as Mover, Absent as Roami
 export function noteReceived(_bytes: number): void {}
 
 /** The cipher of a page has memory for ordinary records only, so it takes no invitation and sends none. */
-export const largeRecordsNote: number = -1
+export function acceptLargeRecords(..._given: unknown[]): void {}
 
 export function inviteLargeRecords(..._given: unknown[]): Uint8Array | undefined {
   return undefined

@@ -15,7 +15,7 @@ import { isInSealedBuffer, largeBufferBytes, recycle, takeSealedBuffer } from '.
 const partsFromBytes = recordBytesMax / 4
 /** A shorter record would waste much of a pooled buffer while the transport keeps it. */
 const pooledFromBytes = 0.75 * recordBytesMax
-/** Records for one system call. Together they stay below the high-water mark of a socket. */
+/** Records for one system call. Ordinary ones together stay below the high-water mark of a socket. */
 export const gatheredMax = 3
 /** Written records that wait to be recycled. Further ones are left to the garbage collector. */
 const writtenMax = 16
