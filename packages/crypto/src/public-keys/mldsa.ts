@@ -30,9 +30,9 @@ import {
 import { redacted, wipe } from '../secrets/secret.ts'
 import { PublicKeyCache } from './public-key-cache.ts'
 
-const cache44 = new PublicKeyCache('ml-dsa-44', postQuantumKeyCacheEntriesMax)
-const cache65 = new PublicKeyCache('ml-dsa-65', postQuantumKeyCacheEntriesMax)
-const cache87 = new PublicKeyCache('ml-dsa-87', postQuantumKeyCacheEntriesMax)
+const cache44 = /* @__PURE__ */ new PublicKeyCache('ml-dsa-44', postQuantumKeyCacheEntriesMax)
+const cache65 = /* @__PURE__ */ new PublicKeyCache('ml-dsa-65', postQuantumKeyCacheEntriesMax)
+const cache87 = /* @__PURE__ */ new PublicKeyCache('ml-dsa-87', postQuantumKeyCacheEntriesMax)
 
 /** An ML-DSA-87 key pair. Disposing releases the private key. */
 export class MlDsa87KeyPair {

@@ -16,12 +16,15 @@ export interface Place {
 export const wildcards: Readonly<Record<Family, string>> = { 4: '0.0.0.0', 6: '::' }
 
 /** RFC 1918, RFC 6598 and RFC 4193. */
-const privateNetworks = new NetworkList({
+const privateNetworks = /* @__PURE__ */ new NetworkList({
   allow: ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'],
   deny: [],
 })
 /** Multicast, reserved and broadcast addresses (RFC 6890). */
-const groupNetworks = new NetworkList({ allow: ['224.0.0.0/3', 'ff00::/8'], deny: [] })
+const groupNetworks = /* @__PURE__ */ new NetworkList({
+  allow: ['224.0.0.0/3', 'ff00::/8'],
+  deny: [],
+})
 
 /** Undefined for an address without IP address and port, and for one that leads through a relay. */
 export function placeOf(address: string): Place | undefined {
