@@ -24,6 +24,7 @@ import {
 } from '@myelin/session'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { encodePacket } from '@myelin/wire'
+import { ticketSlots } from '../src/handshake/resumptions.ts'
 import { honest, Interceptor, type Rule } from './interceptor.ts'
 import { type Party, party, until } from './pair.ts'
 import { type Attempt, type AttemptOptions, attempt, bytes, codeOf, outcomeOf } from './scene.ts'
@@ -70,9 +71,8 @@ function ticketsOf({ environment }: Party): Resumptions {
 function peek(alice: Party, bob: Party): Ticket {
   const ticket = ticketsOf(alice).take(bob.keys.agent, alice.record.encoded)
   assert.ok(ticket !== undefined)
-  const kept = { ...ticket, secret: ticket.secret.slice() }
-  ticketsOf(alice).keep({ peer: bob.record }, kept, true)
-  return kept
+  ticketsOf(alice).keep({ peer: bob.record }, { ...ticket, secret: ticket.secret.slice() }, true)
+  return ticket
 }
 
 const isZero = (secret: Uint8Array) => secret.every((byte) => byte === 0)
@@ -257,7 +257,7 @@ test('tickets end an hour after the full handshake, however often they were rene
   assert.equal((await session(alice, bob)).near.isResumed, true)
 })
 
-test('a ticket that is over, or of the other direction, is none, and its secret is wiped', async () => {
+test('a ticket that is over, or of the other direction, is none, and its secret is wiped', async (t) => {
   const clock = new VirtualClock()
   const tickets = new Resumptions({ clock, lifetimeMs: 1_000 })
   const { record } = party({ clock })
@@ -265,8 +265,14 @@ test('a ticket that is over, or of the other direction, is none, and its secret 
   const keep = (isInitiator: boolean) => {
     const [id, secret] = [Uint8Array.from(randomBytes(idBytes)), Uint8Array.from(randomBytes(32))]
     const rest = { isHybrid: true, shown: own, expiresMs: undefined }
-    tickets.keep({ peer: record }, { id, secret, ...rest }, isInitiator)
-    return { id, secret }
+    const given = secret.slice()
+    const takes = t.mock.method(ticketSlots, 'take')
+    tickets.keep({ peer: record }, { id, secret: given, ...rest }, isInitiator)
+    takes.mock.restore()
+    assert.ok(isZero(given))
+    const kept = ticketSlots.at(takes.mock.calls[0]?.result as number)
+    assert.deepEqual(kept, secret)
+    return { id, secret: kept }
   }
   const [dialled, accepted] = [keep(true), keep(false)]
   assert.equal(tickets.find(dialled.id, own), undefined)
@@ -532,7 +538,7 @@ test('tickets are bounded, the oldest goes first, and what goes is wiped', () =>
       expiresMs: undefined,
     }
     tickets.keep({ peer: record }, resumption, false)
-    return { id, secret, record }
+    return { id, secret: tickets.find(id, bytes('own'))?.secret as Uint8Array, record }
   })
   const [first, second, third] = made as [
     (typeof made)[number],

@@ -4,10 +4,11 @@
 // is decided each time.
 
 import { type Clock, equalBytes, latin1Decode, latin1Encode } from '@myelin/base'
-import { concealFields, wipe } from '@myelin/crypto'
+import { concealFields, keepSecret, noisePskBytes, wipe } from '@myelin/crypto'
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import { SessionError } from '../errors.ts'
 import { resumptionLifetimeMs, resumptionLifetimeMsMax, ticketsMax } from '../limits.ts'
+import { KeySlots } from '../records/key-slots.ts'
 import type { Credentials } from './credentials.ts'
 import type { Resumption } from './resumption-secret.ts'
 
@@ -34,11 +35,21 @@ export interface Ticket extends Resumption {
   readonly expiresMs: number
 }
 
-/** A ticket while it waits. Its id has one byte per character, which takes a fifth of an array. */
-interface Kept extends Omit<Ticket, 'id' | 'takesEarlyData'> {
+/** A ticket while it waits. It has no array of its own, which would take more memory than its bytes. */
+interface Kept extends Omit<Ticket, 'id' | 'secret' | 'takesEarlyData'> {
+  /** One byte per character. */
   readonly id: string
+  /** Where its secret is in `ticketSlots`. */
+  readonly slot: number
   readonly takesEarlyData: boolean
 }
+
+export const ticketSlots: KeySlots = /* @__PURE__ */ new KeySlots(noisePskBytes)
+
+/** Wipes the tickets of a keeper that was never cleared. */
+const abandoned = /* @__PURE__ */ new FinalizationRegistry((all: readonly Map<AgentId, Kept>[]) => {
+  for (const tickets of all) for (const { slot } of tickets.values()) ticketSlots.give(slot)
+})
 
 /** Keeps the tickets of an agent. */
 export class Resumptions {
@@ -62,6 +73,7 @@ export class Resumptions {
       const message = `cannot keep ${this.#ticketsMax} tickets for ${this.#lifetimeMs} ms; set ticketsMax to at least 1 and lifetimeMs to at most an hour`
       throw new SessionError('SESSION_OPTION', message, { kind: 'usage' })
     }
+    abandoned.register(this, [this.#dialled, this.#accepted])
   }
 
   /** The number of tickets for both directions. */
@@ -82,9 +94,12 @@ export class Resumptions {
     const expiresMs = resumption.expiresMs ?? nowMs + this.#lifetimeMs
     const { secret, isHybrid, takesEarlyData = false, shown } = resumption
     const id = latin1Decode(resumption.id)
+    const slot = ticketSlots.take()
+    ticketSlots.at(slot).set(secret)
+    wipe(secret)
     const ticket: Kept = {
       id,
-      secret,
+      slot,
       isHybrid,
       takesEarlyData,
       shown,
@@ -112,18 +127,20 @@ export class Resumptions {
   take(agent: AgentId, shown: Uint8Array): Ticket | undefined {
     const ticket = this.#dialled.get(agent)
     if (ticket === undefined) return undefined
-    this.#dialled.delete(agent)
-    if (this.#isGood(ticket, shown)) return ticketOf(ticket)
-    wipe(ticket.secret)
-    return undefined
+    const isGood = this.#isGood(ticket, shown)
+    const taken = isGood ? ticketOf(ticket, keepSecret(ticketSlots.at(ticket.slot))) : undefined
+    this.#drop(this.#dialled, ticket)
+    return taken
   }
 
   /**
-   * Finds the ticket that a caller names. It stays until it is used, because anyone can name one.
+   * Finds the ticket that a caller names. It stays until it is used, because anyone can name one. Its
+   * secret is valid until the next call of this object.
    */
   find(id: Uint8Array, shown: Uint8Array): Ticket | undefined {
     const ticket = this.#acceptedById.get(latin1Decode(id))
-    if (ticket !== undefined && this.#isGood(ticket, shown)) return ticketOf(ticket)
+    if (ticket !== undefined && this.#isGood(ticket, shown))
+      return ticketOf(ticket, ticketSlots.at(ticket.slot))
     this.#drop(this.#accepted, ticket)
     return undefined
   }
@@ -131,7 +148,6 @@ export class Resumptions {
   /** Forgets a used ticket and wipes its secret. */
   spend(ticket: Ticket): void {
     this.#drop(this.#accepted, this.#acceptedById.get(latin1Decode(ticket.id)))
-    wipe(ticket.secret)
   }
 
   /** Forgets the tickets of an agent. Call this when it is not trusted any more. */
@@ -150,14 +166,13 @@ export class Resumptions {
   }
 
   #drop(tickets: Map<AgentId, Kept>, ticket: Kept | undefined): void {
-    if (ticket === undefined) return
-    if (tickets.get(ticket.peer.agent) === ticket) tickets.delete(ticket.peer.agent)
-    this.#acceptedById.delete(ticket.id)
-    wipe(ticket.secret)
+    if (ticket === undefined || tickets.get(ticket.peer.agent) !== ticket) return
+    tickets.delete(ticket.peer.agent)
+    if (tickets === this.#accepted) this.#acceptedById.delete(ticket.id)
+    ticketSlots.give(ticket.slot)
   }
 }
 
-/** The secret is the same array, not a copy. */
-function ticketOf(kept: Kept): Ticket {
-  return concealFields({ ...kept, id: latin1Encode(kept.id) }, 'secret')
+function ticketOf({ slot: _, ...kept }: Kept, secret: Uint8Array): Ticket {
+  return concealFields({ ...kept, secret, id: latin1Encode(kept.id) }, 'secret')
 }

@@ -6,7 +6,6 @@ import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/optio
 import { tcpEndpoint } from '../address.ts'
 import { optionError } from '../errors.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
-import { compactSocket } from './compact-socket.ts'
 import { type ListenerOptions, listenerBounds } from './net-listener.ts'
 import { NetStream } from './net-stream.ts'
 import { type Route, type TcpDialOptions, tcpDialler } from './tcp-dial.ts'
@@ -71,7 +70,5 @@ export function tcpListener(options: ListenerOptions): (listen: SocketListen) =>
 
 function tcpStream(socket: Socket, { raw, target }: Route): ByteStream {
   const ends = endsOf(socket, '', target)
-  const stream = new NetStream(socket, { transport: 'tcp', canReset: true, beneath: raw, ...ends })
-  compactSocket(socket)
-  return stream
+  return new NetStream(socket, { transport: 'tcp', canReset: true, beneath: raw, ...ends })
 }
