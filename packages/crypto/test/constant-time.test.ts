@@ -64,6 +64,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/authority/src/issuing/enrolment-tokens.ts': 'digests of public keys, and addresses',
   'packages/authority/src/issuing/issuance.ts': 'public keys',
   'packages/authority/src/issuing/issuer-maker.ts': 'public keys',
+  'packages/authority/src/replica/change-rules.ts': 'certificates and serial numbers',
   'packages/authority/src/revocation/distrust.ts': 'certificates',
   'packages/authority/src/server/enrolment-routes.ts': 'certificates',
   'packages/browser/src/embedded/host-home.ts': 'public keys',
