@@ -25,7 +25,12 @@ type OpenCall = Call & { readonly running: Cluster }
 const calls: MethodCalls<ClusterMethods, OpenCall> = {
   ...doorCalls,
   'cluster-start': async ({ members = [], isNew, from, ...options }, call) => {
-    const others = members.map((name) => call.peers.member(name))
+    // A founder may have left, or be lost to a thief, so a joining agent need not trust it.
+    const mayHaveLeft = isNew === false && options.tolerates === 'lies'
+    const others = members.map((name) => {
+      const id = mayHaveLeft ? readAgentId(name) : undefined
+      return id?.ok ? id.value : call.peers.member(name)
+    })
     const founders = isNew ? [...new Set([call.host.fabric.id, ...others])] : others
     await call.running.start(founders, {
       ...options,

@@ -103,3 +103,27 @@ test('a cluster in etcd needs no sessions, and keeps its place in the home', {
   const refused = await emil.run('cluster', 'propose', 'lunch', 'soup', '--level', 'pbft')
   assert.match(refused.stderr, /NODE_CLUSTER: .* cannot decide by pbft/)
 })
+
+test('an agent replaces a lost founder that it has never trusted', { tags: ['slow'] }, async () => {
+  await using running = new AsyncDisposableStack()
+  const names = ['ann', 'ben', 'cem', 'dia', 'eve']
+  const all = await startMembers(root, names, running)
+  const [ann, ben, cem, dia, eve] = all as [Member, Member, Member, Member, Member]
+  const founders = [ann, ben, cem, dia]
+  for (const [at, member] of all.entries())
+    for (const other of all.slice(member === eve ? 1 : 0, at))
+      await member.ok('join', (await other.json('invite')).token)
+  await Promise.all(
+    founders.map((member, at) => {
+      const others = names.slice(0, founders.length).toSpliced(at, 1)
+      return member.ok('cluster', 'start', ...others, '--tolerates', 'byzantine')
+    }),
+  )
+  await ben.ok('cluster', 'put', 'rate', '0.1')
+  const { agent: lost } = await ann.json('status')
+  await ann.running?.[Symbol.asyncDispose]()
+
+  await eve.ok('cluster', 'join', lost, 'ben', 'cem', 'dia')
+  await Promise.all([ben, cem].map((one) => one.ok('cluster', 'add', 'eve', '--replace', 'ann')))
+  assert.match(await eve.ok('cluster', 'get', 'rate'), /0\.1/)
+})
