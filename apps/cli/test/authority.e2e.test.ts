@@ -83,6 +83,8 @@ test('from the root to a revoked agent, command by command', { skip }, async () 
   await done('ca renew @lab-7.pem --ca @ca')
   assert.notEqual(await readFile(join(folder, 'lab-7.pem'), 'utf8'), first)
   await done('ca revoke @lab-7.pem --ca @ca --reason keyCompromise')
+  const again = await done('ca revoke @lab-7.pem --ca @ca --reason superseded')
+  assert.match(again, /revoked before, and keeps the reason keyCompromise/)
   assert.match(await done('ca ocsp @lab-7.pem --ca @ca'), /^revoked \(keyCompromise\)/)
   const lists = [await done('ca crl root-1 --ca @ca'), await done('ca crl europe-1 --ca @ca')]
   await writeFile(join(folder, 'crls.pem'), lists.join(''))

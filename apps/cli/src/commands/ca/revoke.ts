@@ -92,7 +92,8 @@ export const caRevoke = defineCommand({
       for (const { label } of named) await revokeIssuer(opened, label, { options, output })
       return 0
     }
-    const revoked: { serialNumber: string; issuer: string; list: number }[] = []
+    const revoked: { serialNumber: string; issuer: string; list: number; keptReason?: string }[] =
+      []
     const outcomes = await revokeWithRenewals(authority, { name: word, serialNumbers, reason })
     for (const [serialNumber, outcome] of outcomes) {
       if (outcome.status === 'rejected') {
@@ -103,12 +104,20 @@ export const caRevoke = defineCommand({
       const list = outcome.value
       if (!list.ok) throw await refused(list.fault)
       const { issuer, number } = list.value
-      revoked.push({ serialNumber: hexEncode(serialNumber), issuer, list: number })
+      // The first revocation stays, also if another member has made it a moment ago.
+      const keptReason = authority.certificate(serialNumber)?.reason
+      const isKept = keptReason !== undefined && keptReason !== reason
+      revoked.push({
+        serialNumber: hexEncode(serialNumber),
+        issuer,
+        list: number,
+        ...(isKept && { keptReason }),
+      })
     }
     output.result({ reason, revoked }, () =>
       revoked.map(
-        ({ serialNumber, issuer, list }) =>
-          `${serialNumber} is revoked, and list ${list} of ${issuer} says so`,
+        ({ serialNumber, issuer, list, keptReason }) =>
+          `${serialNumber} is revoked, and list ${list} of ${issuer} says so${keptReason ? `; it was revoked before, and keeps the reason ${keptReason}` : ''}`,
       ),
     )
     return 0
