@@ -60,7 +60,7 @@ const advice = {
   members_too_few:
     'a replicated register needs at least four members; add some with "myelin ca reshare --members NAMES"',
   cluster_missing:
-    'a replicated register needs a Byzantine cluster of the members; start it at each of them, after "myelin cluster leave" if one is in another cluster',
+    'this agent is in no Byzantine cluster, which a replicated register needs; if the other members have one, run "myelin cluster join" with its founders here and "myelin cluster add" there; only if none has, start it at each of them, after "myelin cluster leave" at one that is in another cluster',
   cluster_differs:
     'the cluster has to consist of exactly the members; change it with "myelin cluster add" and "myelin cluster remove"',
   cluster_unavailable:

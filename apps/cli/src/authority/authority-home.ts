@@ -62,7 +62,7 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
   const home = request.options.ca ?? authorityHomeByDefault
   const path = join(home, 'register.sqlite')
   if (!request.mayCreate && !existsSync(path)) {
-    const mend = `create one with "myelin ca init${authorityWords(request.options)}", or name its folder with --ca`
+    const mend = `create one with "myelin ca init${authorityWords(request.options)}", or name its folder with --ca; at a member of a replicated authority, run "myelin ca replicate${authorityWords(request.options)}" instead`
     throw new CliError('CLI_HOME', `there is no certificate authority in ${home}; ${mend}`)
   }
   if (request.set !== undefined && request.set.length > 0 && existsSync(path)) {
