@@ -48,7 +48,8 @@ def command() -> list[str]:
         return _behind_shim(Path(found).absolute()) or [found]
     raise FileNotFoundError(
         "there is no myelin command: install the wheel for your system, "
-        "or set MYELIN_COMMAND to the path of the executable from a release"
+        "or set MYELIN_COMMAND to the path of the executable from a release, "
+        "or to that of node_modules/.bin/myelin if you have the npm package"
     )
 
 
