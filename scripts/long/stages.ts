@@ -207,8 +207,15 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
 
 const weekly: typeof release = {
   'core-coverage': {
-    summary: 'what their own tests cover of the lowest packages and of the network',
+    summary: 'what their own tests cover of the lowest packages',
     takes: (file) => lab.coverage?.includes(file) === true,
+  },
+  'network-coverage': {
+    summary: 'what their own tests in memory cover of the modules of the network',
+    ...tool('network-coverage'),
+    inputs: 'code',
+    minutes: 5,
+    when: 'alone',
   },
   coverage: {
     summary: 'what the tests in memory and the whole suite cover of all sources',
