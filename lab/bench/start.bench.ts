@@ -79,9 +79,14 @@ async function started(
   pauseMs: number,
   environment: NodeJS.ProcessEnv = {},
 ): Promise<[number, number]> {
-  const told = `${program};setTimeout(() => console.log(process.memoryUsage.rss()), ${pauseMs})`
+  // Node writes its compile cache at the exit, and this program is killed.
+  const measured = `${program};setTimeout(() => {
+    const bytes = process.memoryUsage.rss()
+    process.getBuiltinModule('node:module').flushCompileCache()
+    console.log(bytes)
+  }, ${pauseMs})`
   const startMs = performance.now()
-  const child = spawn(process.execPath, ['--input-type=module', '--eval', told], {
+  const child = spawn(process.execPath, ['--input-type=module', '--eval', measured], {
     cwd: import.meta.dirname,
     env: { ...process.env, ...environment },
     stdio: ['ignore', 'pipe', 'inherit'],
