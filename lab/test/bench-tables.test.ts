@@ -28,17 +28,27 @@ const pageWith = (words: string) =>
 const written = (words: string, ...runs: BenchDocument[]) => withTables(pageWith(words), () => runs)
 const rowsIn = (page: string) => page.split('\n').filter((line) => line.startsWith('| '))
 
-test('a marker gets the rows of its result, with processor times, misses and their origin', () => {
+test('a marker gets the rows of its result, with processor times and their origin, and no goals', () => {
   const page = written('', run)
   assert.deepEqual(rowsIn(page), [
-    '| | Myelin | Range | Processor time | Beside | Its figure | Its processor time | Ratio | Goal |',
-    '| send | 123,000 messages/s | 100,000 to 200,000 | 2.5 µs | nats | 61,700 | 7 µs | 2 | ≥ 2 × |',
-    '| | | | | ws | 247,000 | | 0.5 | |',
-    '| mail | 400/s | | | | | | | ≥ 500 /s: **missed** |',
+    '| | Myelin | Range | Processor time | Beside | Its figure | Its processor time | Ratio |',
+    '| send | 123,000 messages/s | 100,000 to 200,000 | 2.5 µs | nats | 61,700 | 7 µs | 2 |',
+    '| | | | | ws | 247,000 | | 0.5 |',
+    '| mail | 400/s | | | | | | |',
   ])
   assert.match(page, /^Commit 01234567, 2026-01-02, medians of up to 3 rounds; a machine\.$/m)
   assert.match(page, /`nats-server` 2\.0\.0/)
   assert.ok(page.startsWith('Before.\n') && !page.includes('old'))
+})
+
+test('a marker for goals gets each row that has one, also a processor time, and says which are missed', () => {
+  const rows = [...run.rows, { ...cost, goal: '≤ 3 µs', met: true }]
+  assert.deepEqual(rowsIn(written(' goals', { ...run, rows })), [
+    '| | Myelin | Beside | Its figure | Ratio | Goal |',
+    '| send | 123,000 messages/s | nats | 61,700 | 2 | ≥ 2 × |',
+    '| mail | 400/s | | | | ≥ 500 /s: **missed** |',
+    '| send, processor time | 2.5 µs | | | | ≤ 3 µs |',
+  ])
 })
 
 test('a current page stays as it is, and one with a changed figure does not', () => {
@@ -56,14 +66,12 @@ test('a marker chooses rows by metric and by rival, and columns that stay empty 
   assert.equal(rowsIn(written(' except="send"', run)).length, 2)
 })
 
-test('a processor time stands beside the median of its metric, unless it has a goal', () => {
+test('a processor time stands beside the median of its metric', () => {
   const trip = { metric: 'send, p50', value: 9, unit: 'ms' }
   assert.equal(
     rowsIn(written('', { ...run, rows: [trip, cost] }))[1],
     '| send, p50 | 9 ms | 2.5 µs |',
   )
-  const judged = { ...cost, goal: '≤ 3 µs', met: true }
-  assert.equal(rowsIn(written('', { ...run, rows: [trip, judged] })).length, 3)
 })
 
 test('runs of one commit share a table, also those of several benches', () => {

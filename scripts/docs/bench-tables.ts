@@ -1,19 +1,21 @@
 // Writes the tables of figures in a page from the kept results. A page marks their places:
 //
-//   <!-- bench NAME only="PATTERN" except="PATTERN" beside="PATTERN" short -->
+//   <!-- bench NAME only="PATTERN" except="PATTERN" beside="PATTERN" short|goals -->
 //   <!-- /bench -->
 //
 // NAME is a file of lab/bench/results, or several with commas between them. The rest is optional: `only` and `except` choose rows by their metric
-// and `beside` by their rival, as regular expressions, and `short` leaves out ranges and goals.
+// and `beside` by their rival, as regular expressions. `short` leaves out ranges. `goals` shows only the rows that have a goal, and that goal.
 
 import type { BenchDocument, BenchRow } from '../../lab/bench/harness.ts'
 import { isOtherSoftware } from '../../lab/bench/versions.ts'
 
 export type RunsOf = (name: string) => readonly BenchDocument[]
 
+type Form = 'full' | 'short' | 'goals'
+
 interface Choice {
   readonly isChosen: (row: BenchRow) => boolean
-  readonly isShort: boolean
+  readonly form: Form
 }
 
 interface Line {
@@ -27,11 +29,17 @@ interface Line {
 interface Column {
   readonly head: string
   readonly cell: (line: Line) => string
-  readonly isDetail?: true
+  /** All by default. */
+  readonly forms?: readonly Form[]
 }
 
 const place = /^<!-- bench ([\w,-]+)(.*?) -->\n[\s\S]*?^<!-- \/bench -->$/gm
 const costSuffix = ', processor time'
+const formOfWords: ReadonlyMap<string, Form> = new Map([
+  ['', 'full'],
+  [' short', 'short'],
+  [' goals', 'goals'],
+])
 
 const ours = (cell: Column['cell']) => (line: Line) => (line.isFirst ? cell(line) : '')
 const columns: readonly Column[] = [
@@ -39,14 +47,22 @@ const columns: readonly Column[] = [
   {
     head: 'Range',
     cell: ours(({ row }) => row.range?.map(figure).join(' to ') ?? ''),
-    isDetail: true,
+    forms: ['full'],
   },
-  { head: 'Processor time', cell: ours(({ cost }) => withUnit(cost?.value, cost?.unit)) },
+  {
+    head: 'Processor time',
+    cell: ours(({ cost }) => withUnit(cost?.value, cost?.unit)),
+    forms: ['full', 'short'],
+  },
   { head: 'Beside', cell: ({ row }) => row.peer ?? '' },
   { head: 'Its figure', cell: ({ row }) => figure(row.peerValue) },
-  { head: 'Its processor time', cell: ({ cost }) => withUnit(cost?.peerValue, cost?.unit) },
+  {
+    head: 'Its processor time',
+    cell: ({ cost }) => withUnit(cost?.peerValue, cost?.unit),
+    forms: ['full', 'short'],
+  },
   { head: 'Ratio', cell: ({ row }) => figure(row.ratio) },
-  { head: 'Goal', cell: ({ row }) => goalOf(row), isDetail: true },
+  { head: 'Goal', cell: ({ row }) => goalOf(row), forms: ['goals'] },
 ]
 
 /** Returns the page with current tables. Throws if a marker is malformed or chooses no row of a result. */
@@ -66,12 +82,14 @@ function choiceOf(words: string): Choice {
     patterns.set(key, new RegExp(pattern))
     return ''
   })
-  if (rest !== '' && rest !== ' short') throw new Error(`a marker has the unknown words${rest}`)
-  const isChosen = ({ metric, peer = '' }: BenchRow) =>
+  const form = formOfWords.get(rest)
+  if (form === undefined) throw new Error(`a marker has the unknown words${rest}`)
+  const isChosen = ({ metric, peer = '', goal }: BenchRow) =>
+    (form !== 'goals' || goal !== undefined) &&
     patterns.get('only')?.test(metric) !== false &&
     patterns.get('except')?.test(metric) !== true &&
     patterns.get('beside')?.test(peer) !== false
-  return { isChosen, isShort: rest !== '' }
+  return { isChosen, form }
 }
 
 /** One table for the runs of each commit and layer, so that every figure stands above its origin. */
@@ -92,8 +110,9 @@ function joined(first: BenchDocument, second: BenchDocument): BenchDocument {
   return { ...first, versions, rounds, rows: [...first.rows, ...second.rows] }
 }
 
-function linesOf(rows: readonly BenchRow[], { isChosen, isShort }: Choice): Line[] {
-  const owners = ownersOfCosts(rows, !isShort)
+function linesOf(rows: readonly BenchRow[], { isChosen, form }: Choice): Line[] {
+  // A goal for a processor time needs a line of its own.
+  const owners = form === 'goals' ? new Map<string, string>() : ownersOfCosts(rows)
   const shown = rows.filter((row) => !owners.has(row.metric) && isChosen(row))
   return shown.map((row, i) => {
     const own = rows.filter(({ metric }) => owners.get(metric) === row.metric)
@@ -105,30 +124,25 @@ function linesOf(rows: readonly BenchRow[], { isChosen, isShort }: Choice): Line
 }
 
 /** "X, processor time" stands beside the metric X, or else beside the first that is like "X, p50". */
-function ownersOfCosts(
-  rows: readonly BenchRow[],
-  showsGoals: boolean,
-): ReadonlyMap<string, string> {
+function ownersOfCosts(rows: readonly BenchRow[]): ReadonlyMap<string, string> {
   const all = [...new Set(rows.map(({ metric }) => metric))]
   const others = all.filter((metric) => !metric.endsWith(costSuffix))
   const owners = new Map<string, string>()
   for (const cost of all.filter((metric) => metric.endsWith(costSuffix))) {
     const name = cost.slice(0, -costSuffix.length)
     const owner = others.includes(name) ? name : others.find((one) => one.startsWith(`${name}, `))
-    // A goal needs a line of its own.
-    const hasGoal = rows.some(({ metric, goal }) => metric === cost && goal !== undefined)
-    if (owner !== undefined && !(hasGoal && showsGoals)) owners.set(cost, owner)
+    if (owner !== undefined) owners.set(cost, owner)
   }
   return owners
 }
 
-function tableOf({ layer }: BenchDocument, lines: readonly Line[], { isShort }: Choice): string {
+function tableOf({ layer }: BenchDocument, lines: readonly Line[], { form }: Choice): string {
   const label: Column = {
     head: layer === undefined ? '' : `Measured on ${layer}`,
     cell: ours(({ row }) => row.metric),
   }
   const filled = [label, ...columns].filter(
-    ({ cell, isDetail }) => !(isShort && isDetail) && lines.some((line) => cell(line) !== ''),
+    ({ cell, forms }) => forms?.includes(form) !== false && lines.some((line) => cell(line) !== ''),
   )
   const text = (cells: readonly string[]) =>
     `|${cells.map((cell) => (cell === '' ? ' ' : ` ${cell.replaceAll('|', '\\|')} `)).join('|')}|`

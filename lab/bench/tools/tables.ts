@@ -1,4 +1,4 @@
-// Writes the tables of figures in the README and the docs from lab/bench/results.
+// Writes the tables of figures in the README, the docs and lab/bench/goals.md from lab/bench/results.
 //
 //   npm run lab -- bench-tables
 
@@ -7,6 +7,6 @@ import { resolve } from 'node:path'
 import { checkBenchTables } from '../../../scripts/docs/bench-pages.ts'
 
 process.chdir(resolve(import.meta.dirname, '../../..'))
-const faults = [...checkBenchTables(globSync(['*.md', 'docs/**/*.md']), true)]
+const faults = [...checkBenchTables(globSync(['*.md', 'docs/**/*.md', 'lab/bench/*.md']), true)]
 for (const fault of faults) console.error(`docs: ${fault}`)
 if (faults.length > 0) process.exit(1)
