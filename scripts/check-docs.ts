@@ -40,7 +40,7 @@ const dutyTestsPage = 'docs/evidence/duty-tests.md'
 const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
 const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
-const threatTestsPage = join('docs', 'evidence', 'threat-tests.md')
+const threatTestsPage = join('lab', 'attacks', 'threat-tests.md')
 /** These tests hold what users may have written or started themselves, which `myelin connect` has to recognise. Nothing runs it. */
 const foreignSettings = [
   'features/assistants/test/connect.test.ts',

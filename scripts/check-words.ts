@@ -13,7 +13,7 @@ const exempt = [
   'package-lock.json',
   '*private-words*',
   '*.patch',
-  'docs/evidence/planted-bugs.md',
+  'lab/planted-bugs/README.md',
   'scripts/test/times.json',
   '*/released-checks.txt',
 ].map((pattern) => `:!${pattern}`)

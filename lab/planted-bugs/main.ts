@@ -4,7 +4,7 @@
 //
 //   npm run lab -- planted-bugs                   all, and a table
 //   npm run lab -- planted-bugs --only lost-fin   those whose names begin like this
-//   npm run lab -- planted-bugs --write           also writes docs/evidence/planted-bugs.md
+//   npm run lab -- planted-bugs --write           also writes lab/planted-bugs/README.md
 //   npm run lab -- planted-bugs --check           only checks that each patch applies and each test exists
 //   npm run lab -- planted-bugs --save NAME       saves the unstaged changes, or those of the files after it, as a patch
 
@@ -236,7 +236,7 @@ console.log(
   `${chosen.length} planted, ${[...verdicts.values()].filter((v) => v.isFound).length} found`,
 )
 if (values.write && faults.length === 0)
-  writeFileSync(join(root, 'docs/evidence/planted-bugs.md'), page())
+  writeFileSync(join(root, 'lab/planted-bugs/README.md'), page())
 process.exit(faults.length > 0 ? 1 : 0)
 
 /** Without a bug every test passes, and every scenario under all seeds that any bug needed. */
@@ -306,7 +306,7 @@ that reverts them. A new bug also needs an entry in the list.
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.
 
-The simulator finds ${bySimulator} of the bugs, [misbehaving peers](misbehaviour.md) find ${byPeers}, the [trial of jobs](resilience.md#jobs) finds ${byTrial}, the storm ${byStorm}, and tests find ${chosen.length - bySimulator - byPeers - byTrial - byStorm}.
+The simulator finds ${bySimulator} of the bugs, [misbehaving peers](../../docs/evidence/misbehaviour.md) find ${byPeers}, the [trial of jobs](../../docs/evidence/resilience.md#jobs) finds ${byTrial}, the storm ${byStorm}, and tests find ${chosen.length - bySimulator - byPeers - byTrial - byStorm}.
 \`npm run lab -- planted-bugs --write\` writes this page.
 
 ${table().join('\n')}

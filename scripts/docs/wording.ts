@@ -13,7 +13,7 @@ const quoted = /^```[\s\S]*?^```|`[^`\n]*`(?: › ".*?")?|› ".*?"/gm
 
 /** How many of these words stand in text that the sources supply, such as the settings. Lower a number, never raise it. */
 const suppliedMax: Readonly<Record<string, number>> = {
-  'docs/evidence/planted-bugs.md': 8,
+  'lab/planted-bugs/README.md': 8,
   'docs/reference/configuration.md': 3,
 }
 

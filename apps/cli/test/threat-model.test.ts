@@ -10,7 +10,7 @@ import { verifies } from '@myelin/testkit'
 const root = resolve(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(resolve(root, path), 'utf8')
 const model = globSync(['THREAT_MODEL.md', 'docs/threats/*.md'], { cwd: root }).map(read).join('\n')
-const evidence = read('docs/evidence/threat-tests.md')
+const evidence = read('lab/attacks/threat-tests.md')
 
 test('each threat has tests that stand for it, and each of them is in the tree', () => {
   verifies('R153')
