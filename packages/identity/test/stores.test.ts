@@ -70,6 +70,16 @@ test('removing what is no agent id changes nothing', async () => {
   assert.equal(await trust.remove('bob' as never), false)
 })
 
+test('a time that JSON cannot store counts as missing, so an entry is the same after a restart', async () => {
+  for (const addedMs of [Number.NaN, Number.POSITIVE_INFINITY]) {
+    const store = memoryStore()
+    const trust = await TrustStore.open(store, { wallMs: () => 1 })
+    await trust.add({ ...entry(alice), addedMs })
+    assert.deepEqual(trust.list(), [entry(alice)])
+    assert.deepEqual((await TrustStore.open(store)).list(), [entry(alice)])
+  }
+})
+
 test('a stored entry without a source and a time opens', async () => {
   const store = memoryStore()
   await store.put('trust.json', utf8Encode(JSON.stringify([{ agent: bob.agent, roles: [] }])))

@@ -221,7 +221,10 @@ function parseEntries(value: unknown): TrustEntry[] {
 /** The result has yet to be checked. */
 function withDefaults(given: unknown, nowMs: number): TrustEntry {
   const entry = Object(given)
-  return { ...entry, source: entry.source ?? 'manual', addedMs: entry.addedMs ?? nowMs }
+  // JSON would store NaN and infinity as null.
+  const isLost = typeof entry.addedMs === 'number' && !Number.isFinite(entry.addedMs)
+  const addedMs = isLost ? nowMs : (entry.addedMs ?? nowMs)
+  return { ...entry, source: entry.source ?? 'manual', addedMs }
 }
 
 function isTrustEntry(value: unknown): value is TrustEntry {
