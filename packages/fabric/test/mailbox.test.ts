@@ -378,3 +378,24 @@ test('after a restart, mail and receipts still take no other path than the one t
   assert.equal(mix.carried.flatMap(({ mails }) => mails).length, 2)
   assert.equal(again.store.notes('way/').size, 0, 'nothing is left of mail that has arrived')
 })
+
+test('an answer that the receipt has overtaken does not hold up later mail', async () => {
+  const world = new MailWorld()
+  const { alice, bob } = world
+  const carried: number[] = []
+  alice.mailbox.addPath({
+    name: 'relay',
+    reaches: () => ({ isOpen: true, reason: 'open' }),
+    carry: async (batch) => {
+      carried.push(...batch.mails.map(({ sequence }) => sequence))
+      const receipts = await bob.mailbox.take(batch, () => 'none')
+      alice.mailbox.takeReceipts(receipts)
+      return receipts
+    },
+  })
+  for (const word of ['one', 'two']) {
+    void alice.mailbox.send(bob.keys.agent, 'data', bytes(word), { receipt: 'stored' })
+    await world.settle()
+  }
+  assert.deepEqual(carried, [1, 2])
+})

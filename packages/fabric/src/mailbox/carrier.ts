@@ -137,7 +137,7 @@ export class MailCarrier {
       recipient.faults?.delete(path)
       if (recipient.syncing !== undefined) await recipient.syncing
       await this.#left(lane, batch)
-      if (receipts === undefined || this.#takeAnswer(receipts)) recipient.failures = 0
+      if (receipts === undefined || this.#takeAnswer(receipts, lane, mails)) recipient.failures = 0
       else this.#pause(recipient, 'the recipient has no room')
       if (!isSession(path)) {
         this.#forgetReceipts(recipient, lane, mails)
@@ -174,10 +174,12 @@ export class MailCarrier {
   }
 
   /** Returns false if some mails have to be sent again later. */
-  #takeAnswer(receipts: Uint8Array): boolean {
+  #takeAnswer(receipts: Uint8Array, lane: Lane, mails: readonly Mail[]): boolean {
     const taken = this.#parts.intake.take(receipts, true)
-    if (typeof taken === 'string') throw new Error(taken)
-    return taken
+    // The recipient's receipts can overtake the answer of a relay, which then confirms nothing new.
+    if (typeof taken === 'string' && mails.some(({ sequence }) => lane.marks.has(sequence)))
+      throw new Error(taken)
+    return taken !== false
   }
 
   /**
