@@ -203,10 +203,13 @@ export class Resender {
     const awaited = new Set<AgentId>()
     for (const { id, sentMs, readers } of this.#copies.all.values()) {
       const ageMs = clock.wallMs() - sentMs
+      // A message that came too late for a reader with receipts may have come too late for the others.
+      const mayBeLate =
+        !isMember && [...readers].some((one) => !removed.has(one) && this.#owesReceipt(one))
       for (const reader of readers) {
         const keptMs = this.confirms(reader) ? limits.unconfirmedMs : limits.unconfirmableMs
         if (removed.has(reader)) this.#copies.settle(id, reader, changes)
-        else if (!isMember || ageMs > keptMs) this.#giveUp(id, reader, changes)
+        else if (!isMember || ageMs > keptMs) this.#giveUp(id, reader, changes, mayBeLate)
         // An agent whose addition was undone may be added again.
         else if (agents.has(reader)) awaited.add(reader)
       }
@@ -254,12 +257,16 @@ export class Resender {
     this.#work.post([reader], { kind: 'receipts', body: encodeReceipts(receipts) }, changes)
   }
 
-  /** No receipt is expected from an earlier version, or from an agent that has left or was removed. */
-  #giveUp(id: string, reader: AgentId, changes: Changes): void {
+  #giveUp(id: string, reader: AgentId, changes: Changes, mayBeLate = false): void {
     this.#copies.settle(id, reader, changes)
-    const isMember = this.#parts.epochs.agents.has(reader)
-    if (isMember ? this.confirms(reader) : this.#stranded.includes(reader))
+    if (this.#owesReceipt(reader) || (mayBeLate && this.#parts.epochs.agents.has(reader)))
       this.#work.gaps.add({ from: this.#work.self, to: reader, id, reason: 'unconfirmed' })
+  }
+
+  /** No receipt is expected from an earlier version, or from an agent that has left or was removed. */
+  #owesReceipt(reader: AgentId): boolean {
+    const isMember = this.#parts.epochs.agents.has(reader)
+    return isMember ? this.confirms(reader) : this.#stranded.includes(reader)
   }
 }
 
