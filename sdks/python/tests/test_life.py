@@ -6,7 +6,7 @@ import unittest
 from unittest import mock
 
 import myelin
-from myelin import AgentGone, MyelinError, _link, _watchdog
+from myelin import AgentGone, MyelinError, _life, _link, _watchdog
 from myelin import _frames as f
 
 from .fake_door import AtDoor, soon
@@ -41,6 +41,34 @@ class Losses(AtDoor):
         self.assertEqual((await soon(heard.get())).text, "again")
         await asyncio.gather(self.agent.close(), self.agent.close())
         await soon(serving)
+
+    async def test_serving_outlasts_a_long_absence_of_the_agent(self):
+        self.enterContext(mock.patch.object(_life, "RETURN_SECONDS", 0))
+        await self.agent.handle("note", print)
+        serving = asyncio.ensure_future(self.agent.serve_forever())
+        hidden = self.path.rename(self.path.with_name("away"))
+        await self.lose()
+        with self.assertRaisesRegex(AgentGone, "no agent listens"):
+            await soon(self.agent.start())
+        await asyncio.sleep(0.2)
+        hidden.rename(self.path)
+        while len(self.connections) < 2 or "note" not in self.door.channels:
+            self.assertFalse(serving.done())
+            await asyncio.sleep(0)
+        self.path.unlink()
+        await self.lose()
+        await self.agent.close()
+        await soon(serving)
+
+    async def test_serving_ends_after_the_wait_that_its_program_has_set(self):
+        self.enterContext(mock.patch.object(_life, "RETURN_SECONDS", 0))
+        async with myelin.Agent(socket=self.path, wait=0.01) as agent:
+            serving = asyncio.ensure_future(agent.serve_forever())
+            await asyncio.sleep(0)
+            self.path.unlink()
+            self.door.transport.abort()
+            with self.assertLogs("myelin", "WARNING"), self.assertRaisesRegex(AgentGone, "no agent listens"):
+                await soon(serving)
 
     async def test_a_reader_ends_quietly_only_when_its_program_closes(self):
         reader = await self.agent.messages("news")

@@ -248,9 +248,13 @@ class Life:
                 link.check()
             try:
                 await self.start()
-            except MyelinError:
-                if self._closing is closing:
+            except MyelinError as error:
+                if self._closing is not closing:
+                    return
+                # It cannot start the agent itself, so it waits for as long as its program allows.
+                if not isinstance(error, AgentGone) or self._may_launch or self.wait:
                     raise
+                await asyncio.sleep(_RETRY_SECONDS)
 
     async def close(self) -> None:
         self._leave_dead_loop()

@@ -148,8 +148,9 @@ class Agent:
         return self
 
     async def serve_forever(self) -> None:
-        """Lets the handlers work until ``close``, and connects again whenever the agent ends. Raises if
-        that fails, or if the agent has neither a home nor a socket, since it would be another one."""
+        """Lets the handlers work until ``close``, and connects again whenever the agent ends. With
+        ``attach`` or ``socket``, only ``wait`` limits how long it may be away. Raises if that fails, or
+        if the agent has neither a home nor a socket, since it would be another one."""
         await self._life.serve()
 
     async def close(self) -> None:
