@@ -131,7 +131,7 @@ export class JournalReader {
       throw jobError('JOB_INPUT', `the wait "${name}" has a question; ${mend}`)
     }
     if (digest !== undefined && digest !== askDigest(call.ask))
-      throw refusal('now asks something else; read it again')
+      throw refusal('now asks something else, or the digest is mistyped; read it again')
     return call.ask
   }
 
