@@ -124,7 +124,7 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
   SESSION_SUITE: 'the peers have no cipher suite in common; compare their setting session.ciphers',
   SESSION_TIMESTAMP:
     'the clocks of the peers differ too much; synchronise them with NTP or raise session.timestampWindowMs',
-  SESSION_NONCE_REPEATED: 'this handshake has been seen before: a replay',
+  SESSION_NONCE_REPEATED: 'this handshake is a replay',
   SESSION_REFLECTED: "this agent's own handshake came back; the address leads to this agent itself",
   SESSION_WRONG_AGENT: 'another agent answered than the one that was dialled; check the address',
   SESSION_PEER_RECORD: 'the peer record is malformed or its signature is wrong',
@@ -151,17 +151,17 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
 /** Makes an error for a code that came from the peer or concerns it. */
 export function refusal(
   code: SessionErrorCode,
-  details: ErrorDetails & { readonly isUnauthenticated?: boolean; readonly detail?: string } = {},
+  details: ErrorDetails & {
+    readonly isUnauthenticated?: boolean
+    readonly detail?: string | undefined
+  } = {},
 ): SessionError {
   const explanation = explanations[code] ?? 'the session ended'
-  const message =
-    details.detail === undefined || details.detail === ''
-      ? explanation
-      : `${explanation} (${details.detail})`
+  const message = details.detail ? `${explanation} (${details.detail})` : explanation
   return new SessionError(code, message, details)
 }
 
-/** The error for this agent's decision against a session. If it is busy itself, the peer is not blamed. */
+/** The error for this agent's decision against a session. If it is busy or distrusts, the peer is not blamed. */
 export function ownRefusal({
   code,
   detail,
@@ -169,7 +169,11 @@ export function ownRefusal({
   code: SessionErrorCode
   detail?: string | undefined
 }): SessionError {
-  if (detail === undefined) return refusal(code)
-  if (code !== 'SESSION_BUSY') return refusal(code, { detail })
+  if (code === 'SESSION_NOT_TRUSTED')
+    return new SessionError(
+      code,
+      `this agent does not trust the peer; ${detail ?? 'add it to the trust store or use a join token'}`,
+    )
+  if (code !== 'SESSION_BUSY' || detail === undefined) return refusal(code, { detail })
   return new SessionError(code, `this agent takes no session for now: ${detail}`)
 }

@@ -80,6 +80,8 @@ test('who is in no trust store gets no session, and learns that from the peer it
       ['SESSION_NOT_TRUSTED', 'SESSION_NOT_TRUSTED'],
     )
     assert.equal((dialed as SessionError).isUnauthenticated, false)
+    assert.match((dialed as SessionError).message, /the peer does not trust this agent/)
+    assert.match((accepted as SessionError).message, /this agent does not trust the peer; add it/)
   }
   assert.equal(guard.messages.length + guard.ended.length + alice.ended.length, 0)
   await trust.add({ agent: alice.keys.agent, roles: ['pilot'], source: 'manual', addedMs: 0 })
@@ -134,7 +136,7 @@ test('an initiator may refuse the responder before it says who it is itself', as
   })
   const { dialed, accepted, middle } = await attempt(picky, bob)
   assert.equal(codeOf(dialed), 'SESSION_NOT_TRUSTED')
-  assert.match((dialed as SessionError).message, /not you/)
+  assert.match((dialed as SessionError).message, /this agent does not trust the peer; not you/)
   assert.equal((accepted as SessionError).isUnauthenticated, true)
   // Its hello and the alert: no last message, so neither its static key nor its record.
   assert.deepEqual(
