@@ -81,7 +81,7 @@ export async function openMembership(
 export async function restore({ folder }: Restoring): Promise<readonly string[]> {
   await markRestored(fileStore(folder))
   return [
-    'This member of an authority signs nothing until it has learned the later revocations from the other members, and its approvals of tokens and certificates are void. When the others run, check it with "myelin ca members".',
+    'This member of an authority signs nothing until it has learned the later revocations from the other members, and its approvals are void, also those of issuers. When the others run, check it with "myelin ca members". Before the next successor of an issuer, it has to approve that issuer again.',
   ]
 }
 
