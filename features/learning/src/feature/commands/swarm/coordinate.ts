@@ -89,8 +89,10 @@ function lineText(line: CoordinatorLine): string {
       return line.swarm.kind === 'round-finished'
         ? `round ${line.swarm.round}: accuracy ${(line.swarm.accuracy * 100).toFixed(2)} % from ${line.swarm.updates} updates`
         : `${line.swarm.kind}${'worker' in line.swarm ? ` ${line.swarm.worker}` : ''}`
-    case 'refusals':
-      return `refusals: ${JSON.stringify(line.counts)}`
+    case 'refusals': {
+      const { 'agent-joined': _, ...refusals } = line.counts
+      return `refusals: ${JSON.stringify(refusals)}`
+    }
     case 'finished':
       return `finished: accuracy ${(line.outcome.accuracy * 100).toFixed(2)} %`
   }
