@@ -298,10 +298,6 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/planted-bugs/main.ts',
       summary: 'plant known bugs and see whether the tests find them',
     },
-    effects: {
-      file: 'lab/releases/main.ts',
-      summary: 'compare the effects of short programs on the releases and on this tree',
-    },
     coverage: {
       file: 'scripts/coverage.ts',
       summary: 'measure what the tests cover of the lowest packages',

@@ -17,7 +17,6 @@ import { checkOrigins } from './docs/bench-origins.ts'
 import { checkBenchTables } from './docs/bench-pages.ts'
 import { changelogFaults } from './docs/changelog.ts'
 import { checkCommentCitations } from './docs/comment-citations.ts'
-import { differenceTables } from './docs/difference-tables.ts'
 import { headingsOf } from './docs/headings.ts'
 import { languageTable } from './docs/language-table.ts'
 import { layerDiagram } from './docs/layer-diagram.ts'
@@ -67,7 +66,6 @@ const faults = [
   ...checkWritten(dutiesPage, printed.duties),
   ...checkWritten(dutyTestsPage, printed.dutyTests),
   ...checkWritten(stabilityPage, stabilityTables(root)),
-  ...checkDifferences(),
   ...checkWritten(languagesPage, languageTable(root)),
   ...checkMarkedNames(root),
   ...checkLayerDiagram(),
@@ -219,16 +217,6 @@ function* checkSettings(table: string): Generator<string> {
 }
 
 /** What stands behind the mark is written by the code, so that page and code say the same. */
-function* checkDifferences(): Generator<string> {
-  const page = readFileSync(stabilityPage, 'utf8')
-  const between = /(?<=<!-- differences -->\n).*(?=<!-- \/differences -->)/s
-  const current = page.replace(between, () => `\n${differenceTables()}\n\n`)
-  if (!between.test(page)) yield `${stabilityPage} lacks the marks <!-- differences -->`
-  if (page === current) return
-  if (process.argv.includes('--write')) writeFileSync(stabilityPage, current)
-  else yield `${stabilityPage} is out of date: run node scripts/check-docs.ts --write`
-}
-
 function* checkWritten(path: string, tables: string): Generator<string> {
   const page = readFileSync(path, 'utf8')
   const mark = '<!-- written by scripts/check-docs.ts -->\n'

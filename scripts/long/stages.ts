@@ -106,13 +106,6 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
       'the tests of the package try the tarball, and the git URL builds it the same way',
     minutes: 4,
   },
-  effects: {
-    summary: 'short programs have the same effects as on the releases, or a documented difference',
-    ...tool('effects'),
-    needsPackage: true,
-    minutes: 4,
-    weight: 2,
-  },
   'jobs-sample': {
     summary: 'a fifth of the stage jobs, with new seeds',
     ...simulation('jobs', '--seeds', '200', '--from', '{seed}'),

@@ -2,10 +2,10 @@
 // thousands have come and gone.
 
 import { execFile } from 'node:child_process'
-import { copyFileSync, cpSync, readdirSync, statSync, symlinkSync } from 'node:fs'
+import { copyFileSync, cpSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { installRelease } from '../../releases/installations.ts'
+import { releasedTree } from '../../faults/storm/released.ts'
 import type { Contest } from '../harness.ts'
 import { temporaryFolder } from '../peers/temporary.ts'
 import { type Library, liveTasks } from './libraries.ts'
@@ -118,10 +118,12 @@ function copyOf(home: string): string {
 }
 
 async function releasedProgram(): Promise<Program> {
-  const [{ folder }, scratch] = [await installRelease(release), temporaryFolder()]
-  symlinkSync(join(folder, 'node_modules'), join(scratch, 'node_modules'))
-  copyFileSync(script, join(scratch, 'newcomer.mjs'))
-  return programOf([join(scratch, 'newcomer.mjs')])
+  const folder = await releasedTree(release)
+  if (folder === undefined) throw new Error(`this clone lacks ${release}; fetch its whole history`)
+  // Inside the tree, the name `myelin` refers to its sources.
+  const copy = join(folder, 'newcomer.mjs')
+  copyFileSync(script, copy)
+  return programOf(['--conditions=@myelin/source', copy])
 }
 
 function programOf(start: readonly string[]): Program {
