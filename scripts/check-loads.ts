@@ -10,14 +10,13 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { bundleEntries } from './bundle.ts'
+import { growthFault } from './sizes.ts'
 
 const root = resolve(import.meta.dirname, '..')
 const folder = join(root, 'dist', 'loads')
 const list = 'docs/reference/plain-agent.txt'
 const header = `# The folders and packages of which an agent without settings loads code.
 # Renew: node scripts/check-loads.ts --write`
-/** The time to start and the memory grow with the code that Node.js has to parse. */
-const kilobytesMax = 2950
 /** An agent that does not use them loads nothing of these. */
 const unwanted = /^(?:authority|consensus|privacy)\b/
 
@@ -32,7 +31,8 @@ const program = `
 const chunks = await bundleEntries(folder)
 const printed = execFileSync(process.execPath, ['--input-type=module', '--eval', program])
 const files = (JSON.parse(printed.toString()) as string[]).map((url) => fileURLToPath(url))
-const kilobytes = Math.ceil(files.reduce((sum, file) => sum + statSync(file).size, 0) / 1000)
+const bytes = files.reduce((sum, file) => sum + statSync(file).size, 0)
+const growth = growthFault('the code that a plain agent loads', bytes)
 const modules = files.flatMap(
   (file) => (dirname(file) === folder && chunks.get(basename(file))) || file,
 )
@@ -58,13 +58,11 @@ const faults = [
   ...Object.keys(dependencies)
     .filter((name) => contained.has(`npm:${name}`))
     .map((name) => `${name} is a dependency, so scripts/bundle.ts must leave it external`),
-  ...(kilobytes > kilobytesMax
-    ? [`a plain agent loads ${kilobytes} kB; the limit is ${kilobytesMax} kB`]
-    : []),
+  ...(growth === undefined ? [] : [growth]),
 ]
 for (const fault of faults) console.error(`loads: ${fault}`)
 if (faults.length > 0) process.exit(1)
-console.log(`loads: a plain agent loads ${kilobytes} kB in ${files.length} files`)
+console.log(`loads: a plain agent loads ${Math.ceil(bytes / 1000)} kB in ${files.length} files`)
 
 /** `fabric/mailbox` for a source, and `npm:name` for a package of others. */
 function placeOf(path: string): string {

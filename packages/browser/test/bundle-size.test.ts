@@ -7,10 +7,9 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 import { bundleBrowser } from '../../../scripts/bundle-browser.ts'
+import { growthFault } from '../../../scripts/sizes.ts'
 
-const bytesMax = 200_000
-
-test('the module for pages has at most 200 kB when it is compressed', {
+test('the module for pages has not grown by 5 % over its recorded size', {
   tags: ['slow'],
 }, async (t) => {
   const path = join(tmpdir(), `myelin-size-${process.pid}.mjs`)
@@ -18,5 +17,5 @@ test('the module for pages has at most 200 kB when it is compressed', {
   const { code } = await bundleBrowser(path)
   const { length } = gzipSync(code, { level: 9 })
   t.diagnostic(`${code.length} bytes, ${length} compressed`)
-  assert.ok(length <= bytesMax, `${length} bytes are more than ${bytesMax}`)
+  assert.equal(growthFault('the module for pages', length), undefined)
 })
