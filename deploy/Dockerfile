@@ -1,5 +1,5 @@
 # The agent, the authority and the command line: one image. Build it from the root of the repository:
-#   docker build --file deploy/Dockerfile --tag localhost/myelin:0.4.0 .
+#   docker build --file deploy/Dockerfile --tag localhost/myelin:0.5.0 .
 # with the optional packages that you need, in place of the ones below:
 #   --build-arg OPTIONAL="@chainsafe/libp2p-quic @nats-io/transport-node"
 

@@ -3,7 +3,7 @@
 # first start.
 
 x-agent: &agent
-  image: localhost/myelin:0.4.0
+  image: localhost/myelin:0.5.0
   command: [up, --home, /var/lib/myelin/home]
   # An agent finishes its open work for up to `shutdown.drainMs`, 10 s, and then closes its stores.
   stop_grace_period: 30s
@@ -58,7 +58,7 @@ services:
     volumes: ["agent-2:/var/lib/myelin"]
 
   authority:
-    image: localhost/myelin:0.4.0
+    image: localhost/myelin:0.5.0
     # Only one service builds the image, because two builds of one tag can collide.
     build: { context: .., dockerfile: deploy/Dockerfile }
     command: [ca, serve, --http, "0.0.0.0:80", --https, "0.0.0.0:443", --host, authority, --ca, /var/lib/myelin/ca]

@@ -59,7 +59,7 @@ spec:
       initContainers:
         # Creates the agent once, and enrols it with each new token.
         - name: prepare
-          image: localhost/myelin:0.4.0
+          image: localhost/myelin:0.5.0
           workingDir: /var/lib/myelin
           command:
             - sh
@@ -95,7 +95,7 @@ spec:
             - { name: tokens, mountPath: /run/secrets/tokens, readOnly: true }
       containers:
         - name: agent
-          image: localhost/myelin:0.4.0
+          image: localhost/myelin:0.5.0
           args: [up, --home, /var/lib/myelin/home]
           env:
             - { name: MYELIN_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }

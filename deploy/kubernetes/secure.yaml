@@ -48,7 +48,7 @@ spec:
       initContainers:
         # Creates the token, the root and the issuer of agents, each once.
         - name: prepare
-          image: localhost/myelin:0.4.0
+          image: localhost/myelin:0.5.0
           workingDir: /var/lib/myelin
           command:
             - sh
@@ -88,7 +88,7 @@ spec:
             - { name: token-so, mountPath: /run/secrets/token-so, readOnly: true }
       containers:
         - name: authority
-          image: localhost/myelin:0.4.0
+          image: localhost/myelin:0.5.0
           args:
             - ca
             - serve

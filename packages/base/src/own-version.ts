@@ -3,5 +3,5 @@
 
 /** The version of Myelin that this process runs. */
 export function ownVersion(): string {
-  return '0.4.0'
+  return '0.5.0'
 }
