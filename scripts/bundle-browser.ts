@@ -45,7 +45,7 @@ export function pageInput(input: Readonly<Record<string, string>>): InputOptions
     treeshake: {
       moduleSideEffects: [{ external: true, sideEffects: false }],
       // The rules for the options of a call go when the call does. Constant limits need no check in a page.
-      manualPureFunctions: ['guarantee', 'is', 'assertLimits'],
+      manualPureFunctions: ['is', 'assertLimits'],
     },
   }
 }

@@ -5,7 +5,7 @@ import { lookup } from 'node:dns/promises'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import type { Clock, Logger } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import type { Agent } from '@myelin/fabric'
 import type { HttpRules } from '@myelin/transport/http'
 import { agentCard, type CardParts } from './agent-card.ts'
@@ -61,7 +61,7 @@ const a2aServerRules: OptionRules<A2aServerOptions> = {
   logger: is.object,
   home: is.text,
   publicUrl: is.text,
-  callerOf: guarantee(is.callback),
+  callerOf: is.callback,
   sessions: is.object,
   hooks: is.object,
   http: is.object,
@@ -69,7 +69,7 @@ const a2aServerRules: OptionRules<A2aServerOptions> = {
   host: is.text,
   port: is.number,
   names: is.list,
-  tls: guarantee(is.object),
+  tls: is.object,
 }
 
 /** Resolves when the server answers. */

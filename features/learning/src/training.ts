@@ -4,7 +4,7 @@
 // worker can repeat a training task.
 
 import type { Random } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import type { Dataset } from './dataset.ts'
 import { createBench, hiddenSteps, type Totals, trainBatch } from './dense-trainer.ts'
 import { checkOptions, demand } from './errors.ts'
@@ -91,7 +91,7 @@ const trainRules: OptionRules<TrainingOptions & { readonly shouldStop?: () => bo
   examples: is.object,
   stepsPerYield: is.number,
   proximal: is.number,
-  privacy: guarantee(is.object),
+  privacy: is.object,
   optimiser: is.oneOf('adamw', 'sgd'),
   backend: is.object,
   correction: is.object,

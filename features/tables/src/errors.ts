@@ -40,5 +40,5 @@ const optionError = (message: string): LearningError =>
 /** Throws `LEARNING_OPTION_INVALID`. */
 export const checkOptions: OptionCheck = optionCheck(optionError)
 
-/** Also refuses every unknown name, since its owner may rely on a limit that is misplaced. */
+/** Also refuses `null`, since its owner may rely on a limit that is missing. */
 export const checkOptionsStrictly: OptionCheck = optionCheck(optionError, true)

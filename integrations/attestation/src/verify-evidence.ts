@@ -1,7 +1,7 @@
 // Finds the kind of evidence, checks that it is genuine, and then applies the policy.
 
 import { BaseError, hexEncode, latin1Decode } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { readAndroid } from './android.ts'
 import { readCca, readPsa } from './arm.ts'
 import {
@@ -27,15 +27,15 @@ const evidenceRules: OptionRules<Evidence> = {
   report: is.bytes,
   certificates: is.list,
   collateral: is.text,
-  eventLog: guarantee(is.bytes),
+  eventLog: is.bytes,
 }
 
 const evidencePolicyRules: OptionRules<EvidencePolicy> = {
   kind: is.oneOf(...evidenceKinds),
   atMs: is.number,
-  nonce: guarantee(is.bytes),
-  measurements: guarantee(is.list),
-  claims: guarantee(is.object),
+  nonce: is.bytes,
+  measurements: is.list,
+  claims: is.object,
   roots: is.list,
   keys: is.list,
   allow: is.list,

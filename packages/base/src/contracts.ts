@@ -7,7 +7,7 @@
 import { custom } from './check.ts'
 import { describeIssues, type SchemaIssue } from './contract-issues.ts'
 import { BaseError } from './errors.ts'
-import { guarantee, is, optionCheck } from './options.ts'
+import { is, optionCheck } from './options.ts'
 import { err, ok, type Result } from './result.ts'
 
 /** A schema of Zod, Valibot, ArkType or another library that implements Standard Schema 1. */
@@ -54,11 +54,9 @@ export type CallerOutput<Of extends Contract> = TypesOf<Of, 'output'>['output']
 /** The parsed value, or the text of the refusal. */
 export type Parsed<Value = unknown> = Result<Value, string>
 
-const schemaRule = guarantee(
-  custom(
-    'a Standard Schema, such as one of Zod, Valibot or ArkType',
-    (value) => typeof Object(value)['~standard']?.validate === 'function',
-  ),
+const schemaRule = custom(
+  'a Standard Schema, such as one of Zod, Valibot or ArkType',
+  (value) => typeof Object(value)['~standard']?.validate === 'function',
 )
 
 const refusal = (message: string): BaseError =>

@@ -29,8 +29,8 @@ assertLimits(recordBytesMax <= packetPayloadBytesMax, 'a record must fit a packe
 /** Characters of a mistyped name that are compared with the known ones. */
 export const comparedLengthMax = 60
 
-/** Warnings about options that a process remembers, so that it gives each only once. */
-export const optionWarningsMax = 1024
+/** Warnings that a process remembers, so that it gives each only once. */
+export const warningsMax = 1024
 
 /** Causes of an exception that are shown with it. */
 export const shownCausesMax = 4

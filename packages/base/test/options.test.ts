@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkOptions, guarantee, is, nearestName, optionCheck, rolesRule } from '../src/options.ts'
+import { checkOptions, is, nearestName, optionCheck, rolesRule } from '../src/options.ts'
 
 const rules = {
   ttlMs: is.number,
@@ -10,23 +10,19 @@ const rules = {
   types: is.list,
   clock: is.object,
   signal: is.signal,
-  level: guarantee(is.oneOf('raft', 'pbft')),
+  level: is.oneOf('raft', 'pbft'),
   roles: rolesRule,
 }
 
-test('each option is taken, warned of or refused', (t) => {
-  const warnings: string[] = []
-  t.mock.method(process, 'emitWarning', (text: string) => void warnings.push(text))
-  let calls = 0
+test('each option is taken or refused', () => {
   const verdict = (options: unknown) => {
-    calls += 1
     try {
-      checkOptions<object>(`call ${calls}`, options as object, rules)
+      checkOptions<object>('call', options as object, rules)
     } catch (error) {
       assert.equal((error as { code: string }).code, 'BASE_OPTION')
       return 'refused'
     }
-    return warnings.pop() === undefined ? 'taken' : 'warned'
+    return 'taken'
   }
   const { signal } = new AbortController()
   const cases = {
@@ -35,16 +31,16 @@ test('each option is taken, warned of or refused', (t) => {
       { ttlMs: 1, isForced: true, label: '', level: 'raft', roles: [] },
       { key: () => {}, types: new Set(), clock: {}, signal },
       { other: undefined, signal: null },
+      { from: 'ann', payload: 1, kind: 'request', signal },
+      { from: 'ann', input: 1, attempt: 1, signal, ttlMs: 1 },
     ],
-    warned: [
+    refused: [
+      { from: 'ann', input: 1, signal, ttl: 1 },
+      { kind: 'request', signal },
+      { other: null },
       7,
       signal,
       { ttl: 1 },
-      { z: {} },
-      { path: '/tmp' },
-      { input: 'onion' },
-      { model: 'Mix' },
-      { trivia: 'circuit' },
       { role: 'member' },
       { ttlMs: '5' },
       { ttlMs: new Date(0) },
@@ -52,13 +48,10 @@ test('each option is taken, warned of or refused', (t) => {
       { isForced: 'true' },
       { label: 7 },
       { label: new URL('https://example.org') },
-    ],
-    refused: [
       'raft',
       ['worker'],
       { ttlMs: Number.NaN },
       { ttlMs: 'soon' },
-      Object.freeze({ ttlMs: '5' }),
       { isForced: 'no' },
       { label: {} },
       { key: 1 },
@@ -67,20 +60,13 @@ test('each option is taken, warned of or refused', (t) => {
       { levle: 'pbft' },
       { rolse: ['worker'] },
       { roles: null },
-      { idempotency_key: 'a' },
-      { onion: true },
-      { via: 'onion' },
-      { proxy: 'onion' },
-      { relay: 'onion' },
-      { routingMode: 'mix' },
-      { send_through: 'circuit' },
     ],
   }
   for (const [expected, all] of Object.entries(cases))
     for (const options of all) assert.equal(verdict(options), expected, JSON.stringify(options))
 })
 
-test('a strict check refuses every unknown name, and quotes only words', () => {
+test('a refusal names the nearest option, and quotes only words', () => {
   const check = optionCheck((message) => new RangeError(message), true)
   const messages = [
     [{ force: true }, 'call has no option "force"; did you mean "isForced"?'],

@@ -2,7 +2,7 @@
 
 import type { Logger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
@@ -73,7 +73,7 @@ const createAgentRules: OptionRules<CreateAgentOptions> = {
   name: is.text,
   home: is.text,
   trust: is.list,
-  policy: guarantee(is.object),
+  policy: is.object,
   logger: is.object,
   features: is.list,
 }

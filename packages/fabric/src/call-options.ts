@@ -1,10 +1,10 @@
 // The options that each call of an agent takes.
 
-import { guarantee, is, type OptionRule, type OptionRules, warnOnce } from '@myelin/base/options'
+import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
 import type { RequestOptions } from '@myelin/session'
 import type { ConnectOptions } from './connections/dialer.ts'
 import type { GroupOptions } from './datagrams/ports.ts'
-import { checkOptions } from './errors.ts'
+import { checkOptions, FabricError } from './errors.ts'
 import { mailPriorities } from './mailbox/ports.ts'
 import type {
   DeliveryOptions,
@@ -17,8 +17,10 @@ import type { PublishOptions, SubscribeOptions, TopicReaderOptions } from './top
 const { flag, number, signal, text } = is
 
 /** Mail has the word `direct` for a session, which these calls take anyway. */
-const pathOf = (...paths: readonly string[]): OptionRule =>
-  guarantee({ ...is.oneOf(...paths, 'direct'), expects: is.oneOf(...paths).expects })
+const pathOf = (...paths: readonly string[]): OptionRule => ({
+  ...is.oneOf(...paths, 'direct'),
+  expects: is.oneOf(...paths).expects,
+})
 
 const path: OptionRule = {
   ...pathOf('auto', 'circuit'),
@@ -38,7 +40,7 @@ const sendRules: OptionRules<SendOptions> = {
   ...deliveryRules,
   isRepeatable: flag,
   path: pathOf('auto', 'circuit', 'mix'),
-  delivery: guarantee(is.oneOf('at-most-once', 'at-least-once')),
+  delivery: is.oneOf('at-most-once', 'at-least-once'),
   ttlMs: number,
 }
 
@@ -46,7 +48,7 @@ const answerRules: OptionRules<RequestOptions> = {
   timeoutMs: number,
   stallMs: number,
   signal,
-  isJoined: guarantee(flag),
+  isJoined: flag,
 }
 
 export const requestStreamRules: OptionRules<DeliveryOptions & PathOptions & RequestOptions> = {
@@ -67,7 +69,7 @@ export const publishRules: OptionRules<PublishOptions> = {
   ...deliveryRules,
   type: text,
   ifUnheard: is.oneOf('fail', 'ignore'),
-  isFor: guarantee(is.callback),
+  isFor: is.callback,
 }
 
 export const subscribeRules: OptionRules<SubscribeOptions> = { onGap: is.callback }
@@ -78,7 +80,7 @@ export const groupRules: OptionRules<GroupOptions> = {
   name: text,
   address: text,
   type: text,
-  allow: guarantee(is.callback),
+  allow: is.callback,
   membersMax: number,
 }
 
@@ -86,5 +88,9 @@ export const groupRules: OptionRules<GroupOptions> = {
 export function checkSendOptions(options: SendOptions): void {
   checkOptions('send', options, sendRules)
   if (options.ttlMs !== undefined && options.delivery !== 'at-least-once')
-    warnOnce('OPTION_VALUE', 'send: ttlMs has an effect only with delivery "at-least-once"')
+    throw new FabricError(
+      'FABRIC_OPTION',
+      'send: ttlMs needs delivery "at-least-once" or a receipt',
+      { kind: 'usage' },
+    )
 }

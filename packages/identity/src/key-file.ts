@@ -3,7 +3,7 @@
 // atomically with mode 0600.
 
 import { concatBytes, type Random, type Store, utf8Encode } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { Ed25519KeyPair, isFipsMode, isP256Static, wipe } from '@myelin/crypto'
 import { AgentKeys, staticKeyKind } from './agent-key.ts'
 import { IdentityError } from './errors.ts'
@@ -41,7 +41,7 @@ const defaultPath = 'agent.key'
 const keyFileRules: OptionRules<KeyFileOptions> = {
   store: is.object,
   path: is.text,
-  passphrase: guarantee(is.text),
+  passphrase: is.text,
   random: is.object,
 }
 
@@ -53,7 +53,7 @@ export async function saveAgentKeys(
   keys: AgentKeys,
   options: KeyFileOptions & WriteKeyOptions,
 ): Promise<void> {
-  checkOptions('saveAgentKeys', options, { ...keyFileRules, isNew: guarantee(is.flag) })
+  checkOptions('saveAgentKeys', options, { ...keyFileRules, isNew: is.flag })
   const { store, path = defaultPath, passphrase, random, isNew } = options
   const { seed, staticSecret } = keys.exportSecrets()
   const secrets = concatBytes(seed, staticSecret)

@@ -2,7 +2,7 @@
 // them together, without a leader.
 
 import { describeError } from '@myelin/base'
-import { guarantee, is } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import type { ClaimOptions, StoredDecision } from '@myelin/consensus'
 import type { FeatureDuties, FeatureHost, HealthLine, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -49,7 +49,7 @@ export class Claims implements FeatureDuties {
    */
   async start(members: readonly AgentId[], options: RegisterOptions = {}): Promise<void> {
     checkOptions('claims.start', options, {
-      isPostQuantum: guarantee(is.flag),
+      isPostQuantum: is.flag,
       name: is.text,
       after: is.list,
     })

@@ -2,7 +2,7 @@
 // majority of them is there. The protocols are loaded when the agent takes part in one.
 
 import { isBytes } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import type { AgentClaims } from '@myelin/claims/feature'
 import type {
   GrantChange,
@@ -70,9 +70,9 @@ const lockTtlMs = 10_000
 const decideMs = 10_000
 
 const startRules: OptionRules<StartOptions> = {
-  tolerates: { ...guarantee(is.oneOf('byzantine', 'crashes', 'lies')), refusesNull: true },
+  tolerates: { ...is.oneOf('byzantine', 'crashes', 'lies'), refusesNull: true },
   at: is.text,
-  from: guarantee(is.list),
+  from: is.list,
   name: is.text,
 }
 

@@ -1,7 +1,7 @@
 // Refuses what the stores of a cluster would keep under another name, or treat differently.
 
 import { count, expecting } from '@myelin/base/check'
-import { guarantee, is, type OptionRule } from '@myelin/base/options'
+import { is, type OptionRule } from '@myelin/base/options'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { checkOptions, refusal } from '../call-errors.ts'
 import { handoverPrefix, isHandoverKey } from '../handover-keys.ts'
@@ -11,23 +11,22 @@ const condition: OptionRule = {
   ...expecting('a revision, or 0 for a key that must not exist', count),
   // A revision that was not found must not become no condition.
   refusesNull: true,
-  guarantee: (name) => /^if|^rev|^expect|^when/i.test(name),
 }
 
 const requiredLock: OptionRule = {
-  ...guarantee(is.object, (name) => /^(lock|fenc)/i.test(name)),
+  ...is.object,
   refusesNull: true,
 }
 
 export const lockRules = {
-  catchUp: guarantee(is.oneOf('required', 'best-effort', 'none')),
+  catchUp: is.oneOf('required', 'best-effort', 'none'),
   ttlMs: is.number,
   signal: is.signal,
 }
 export const changesRules = { prefix: is.text, after: is.text, signal: is.signal }
 export const proposeRules = {
   timeoutMs: is.number,
-  level: { ...guarantee(is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft')), refusesNull: true },
+  level: { ...is.oneOf('agreed', 'dag', 'gossip', 'pbft', 'raft'), refusesNull: true },
 } as const
 
 /** Half of a surrogate pair has no UTF-8, so two such texts would become one. */

@@ -2,7 +2,7 @@
 // settings, so it shows no name, address, certificate, release or choice of ciphers.
 
 import { concatBytes, describeError, emptyBytes, equalBytes, withDeadline } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import { type Credential, type CredentialScheme, dayOf } from '@myelin/bbs'
 import type { DeliveryOptions } from '@myelin/fabric'
 import { mailPriorities } from '@myelin/fabric'
@@ -113,7 +113,7 @@ const requestRules: OptionRules<Omit<DeliveryOptions, 'trace'> & RequestOptions>
   signal: is.signal,
   timeoutMs: is.number,
   stallMs: is.number,
-  isJoined: guarantee(is.flag),
+  isJoined: is.flag,
 }
 
 export function visitOver(session: Session, { fabric, guard, clock }: CredentialHost): Visit {

@@ -1,7 +1,7 @@
 // What programs see of dark domains (docs/guides/onion-services.md). `Member` is the agent as programs see it.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
-import { guarantee, is, type OptionRules, rolesRule } from '@myelin/base/options'
+import { is, type OptionRules, rolesRule } from '@myelin/base/options'
 import type { HealthLine } from '@myelin/feature'
 import type { Policy } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
@@ -97,9 +97,9 @@ export const domainRules: OptionRules<DarkDomainOptions<DomainAgent>> = {
     domainSettings.map((name) => [name, is.object]),
   ) as OptionRules<AnySettings>),
   name: is.text,
-  isPrivate: guarantee(is.flag),
+  isPrivate: is.flag,
   roles: rolesRule,
-  policy: guarantee(is.object),
+  policy: is.object,
   logger: is.object,
   clock: is.object,
   random: is.object,

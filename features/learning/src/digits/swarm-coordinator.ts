@@ -10,7 +10,7 @@ import {
   type Result,
   type Store,
 } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
 import { type Agent, Coordinator } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
@@ -102,7 +102,7 @@ const coordinatorRules: OptionRules<SwarmCoordinatorOptions> = {
   test: is.object,
   signal: is.signal,
   gatherMs: is.number,
-  epsilonBefore: guarantee(is.number),
+  epsilonBefore: is.number,
   onEvent: is.callback,
   onTurn: is.callback,
   onBudget: is.callback,

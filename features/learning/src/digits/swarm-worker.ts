@@ -2,7 +2,7 @@
 // or takes part in private rounds.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import {
   type Agent,
   type BackoffOptions,
@@ -92,11 +92,11 @@ const swarmWorkerRules: OptionRules<SwarmWorkerOptions> = {
   signal: is.signal,
   whole: is.object,
   backoff: is.object,
-  privacy: guarantee(is.object),
+  privacy: is.object,
   secondServer: is.text,
   gpu: is.object,
   budget: is.object,
-  fellows: guarantee(is.list),
+  fellows: is.list,
   store: is.object,
   tamper: is.callback,
   onEvent: is.callback,

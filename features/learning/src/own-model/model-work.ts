@@ -1,7 +1,7 @@
 // A worker for your own model in TypeScript. It does what `myelin.swarm.work` does in Python.
 
 import { MyelinError } from '@myelin/base'
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import { workLoop } from '@myelin/fabric'
 import { checkOptions, LearningError } from '../errors.ts'
 import { farewellKind } from '../rounds/farewell.ts'
@@ -16,10 +16,10 @@ const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIM
 const toldCodes: readonly string[] = ['LEARNING_TASK_INVALID', 'LEARNING_WEIGHTS_INVALID']
 
 const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
-  isPrivate: guarantee(is.flag),
-  fellows: guarantee(is.list),
-  epsilon: guarantee(is.number),
-  delta: guarantee(is.number),
+  isPrivate: is.flag,
+  fellows: is.list,
+  epsilon: is.number,
+  delta: is.number,
   agent: is.object,
   coordinator: is.text,
   signer: is.object,

@@ -4,7 +4,7 @@
 // The answer to a new layer has the learning rate as its only bias. Servers of version 0.1 leave it out.
 
 import type { Result } from '@myelin/base'
-import { guarantee, is } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import { type Agent, type Received, Refusal, reply } from '@myelin/fabric'
 import { parseAgentId } from '@myelin/identity'
 import type { BackwardData, ForwardData, WeightSync } from '@myelin/wire'
@@ -30,7 +30,7 @@ export interface ServeStagesOptions extends StageOptions {
 export function serveStages(agent: Pick<Agent, 'handle'>, options: ServeStagesOptions): Disposable {
   checkOptions('serveStages', options, {
     learningRate: is.number,
-    owners: guarantee(is.list),
+    owners: is.list,
     parts: is.number,
   })
   checkStageOptions(options)

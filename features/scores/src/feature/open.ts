@@ -1,7 +1,7 @@
 // The owner and the verifier inside an agent, and what the agent asks of them.
 
 import { join } from 'node:path'
-import { guarantee, is } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import type { AllDuties, FeatureHost, HealthLine } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import type { Table, TableModel } from '@myelin/learning/tables'
@@ -58,7 +58,7 @@ export async function openScores(host: FeatureHost): Promise<Scores & AllDuties>
       checkOptions('scores.challenge', options, {
         atLeast: is.number,
         samples: is.number,
-        commitment: guarantee(is.text),
+        commitment: is.text,
         target: is.text,
         signal: is.signal,
         onProgress: is.callback,

@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { equalBytes, hexEncode, utf8Encode } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { merkleLeafHash, verifyMerkleInclusion } from '@myelin/crypto'
 import {
   type AuditReader,
@@ -127,9 +127,9 @@ export async function checkAnchors(
   checkOptions('checkAnchors', options, {
     ...anchorRules,
     key: is.object,
-    from: guarantee(is.number),
+    from: is.number,
     otherLogs: is.list,
-    earlierShards: guarantee(is.list),
+    earlierShards: is.list,
   })
   const { key, rekor, timestampRoots: roots = [], otherLogs = [] } = options
   const notes = new Map<string, string>()

@@ -15,7 +15,7 @@ import {
   type Timer,
   utf8Decode,
 } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { type KeyAlgorithm, keyAlgorithms, MemoryKey } from '@myelin/identity'
 import { type AgentBindingSigner, type Certificate, decodeCertificate } from '@myelin/identity/x509'
 import type { HttpRules } from '@myelin/transport/http'
@@ -87,7 +87,7 @@ const keeperRules: OptionRules<KeeperOptions> = {
   random: is.object,
   log: is.object,
   agent: is.object,
-  attester: guarantee(is.callback),
+  attester: is.callback,
   algorithm: is.oneOf(...keyAlgorithms),
   events: is.object,
   remote: is.object,

@@ -5,7 +5,7 @@
 import { checkServerIdentity, type TLSSocket } from 'node:tls'
 import type { Attester } from '@myelin/attestation'
 import { base64urlEncode, type Clock, equalBytes, hexEncode, utf8Decode } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { decodeSpki, sha256 } from '@myelin/crypto'
 import { agentIdOf, type MemoryKey, type SigningKey } from '@myelin/identity'
 import {
@@ -74,10 +74,10 @@ const enrolRules: OptionRules<EnrolOptions> = {
   token: is.text,
   key: is.object,
   agent: is.object,
-  distrusted: guarantee(is.list),
+  distrusted: is.list,
   clock: is.object,
   signal: is.signal,
-  attester: guarantee(is.callback),
+  attester: is.callback,
   http: is.object,
 }
 

@@ -1,6 +1,6 @@
 // The options for one mail, and their checks.
 
-import { guarantee, is, type OptionRules } from '@myelin/base/options'
+import { is, type OptionRules } from '@myelin/base/options'
 import type { Priority } from '@myelin/session'
 import { FabricError } from '../errors.ts'
 import * as limits from './limits.ts'
@@ -43,13 +43,13 @@ export interface MailOptions {
 }
 
 export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown }> = {
-  receipt: { ...guarantee(is.oneOf(...receiptLevels)), refusesNull: true },
-  path: guarantee(is.oneOf('auto', ...mailPathNames)),
+  receipt: { ...is.oneOf(...receiptLevels), refusesNull: true },
+  path: is.oneOf('auto', ...mailPathNames),
   priority: { ...is.oneOf(...mailPriorities), refusesNull: true },
   ttlMs: is.number,
   retries: is.number,
-  idempotencyKey: { ...is.text, guarantee: true },
-  ifKeyReused: guarantee(is.oneOf('warn', 'fail')),
+  idempotencyKey: is.text,
+  ifKeyReused: is.oneOf('warn', 'fail'),
   onWarning: is.callback,
   signal: is.signal,
   trace: is.text,

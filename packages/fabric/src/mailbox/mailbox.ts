@@ -2,7 +2,7 @@
 // added with `addPath` and pass the mail that they receive to `take`.
 
 import { atEndOfTurn, checkedPredicate, equalBytes, RecentMap } from '@myelin/base'
-import { guarantee, is } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
 import { checkOptions } from '../errors.ts'
@@ -189,7 +189,7 @@ export class Mailbox {
 
   /** Reads mail at the pace of the program. */
   reader(options: ReaderOptions = {}): MailReader {
-    const rules = { types: is.list, from: guarantee(is.callback), attemptsMax: is.number }
+    const rules = { types: is.list, from: is.callback, attemptsMax: is.number }
     checkOptions('mail.inbox', options, rules)
     const { store, clock, decode } = this.#parts
     const state = {

@@ -5,7 +5,7 @@
 //   ‖ signature(64)
 
 import { ByteReader, concatBytes, equalBytes, err, hexEncode, ok, type Result } from '@myelin/base'
-import { guarantee, is } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import {
   ed25519SignatureBytes,
   merkleHashBytes,
@@ -155,8 +155,8 @@ export function verifyReceipt(
 ): Result<Receipt, ReceiptFault> {
   checkOptions('verifyReceipt', terms, {
     mail: is.object,
-    level: guarantee(is.oneOf(...receiptLevels)),
-    keepers: guarantee(is.list),
+    level: is.oneOf(...receiptLevels),
+    keepers: is.list,
   })
   const receipt = openReceipt(bytes)
   const fault = receipt.ok ? objection(receipt.value, terms) : undefined

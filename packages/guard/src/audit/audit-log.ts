@@ -11,7 +11,7 @@ import {
   type Timer,
   utf8Encode,
 } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import type { TreeHead } from '@myelin/crypto'
 import { GuardError } from '../errors.ts'
 import { type AuditRecord, auditRecordText } from './audit-record.ts'
@@ -48,7 +48,7 @@ interface Waiting {
 
 const auditLogRules: OptionRules<AuditLogOptions> = {
   random: is.object,
-  personalFields: guarantee(is.list),
+  personalFields: is.list,
   stopped: is.callback,
   resumed: is.callback,
   store: is.object,
@@ -57,8 +57,8 @@ const auditLogRules: OptionRules<AuditLogOptions> = {
   logger: is.object,
   checkpointEntries: is.number,
   checkpointIntervalMs: is.number,
-  witnesses: guarantee(is.list),
-  quorum: guarantee(is.number),
+  witnesses: is.list,
+  quorum: is.number,
 }
 
 /** Appends records to a Merkle tree whose checkpoints are signed. */

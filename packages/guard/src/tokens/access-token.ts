@@ -19,7 +19,7 @@ import {
   type Result,
   utf8Encode,
 } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { verifyEd25519 } from '@myelin/crypto'
 import type { AgentId, KeyAlgorithm } from '@myelin/identity'
 import { GuardError } from '../errors.ts'
@@ -67,10 +67,10 @@ const label = utf8Encode('myelin access token v1\0')
 
 const accessTermsRules: OptionRules<AccessTerms> = {
   holder: is.text,
-  audience: guarantee(is.text),
-  roles: guarantee(is.list),
-  capabilities: guarantee(is.number),
-  resource: guarantee(is.text),
+  audience: is.text,
+  roles: is.list,
+  capabilities: is.number,
+  resource: is.text,
   notBeforeMs: is.number,
   expiresMs: is.number,
 }

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { custom } from '@myelin/base/check'
-import { guarantee, is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
+import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'
@@ -49,7 +49,7 @@ const trustedRules: OptionRules<TrustedPeer> = {
   agent: custom('an agent id', (value) => parseAgentId(String(value)).ok),
   name: is.text,
   roles: rolesRule,
-  postQuantumKey: guarantee(is.text),
+  postQuantumKey: is.text,
 }
 
 /** Adds what the home requires. An agent without a home loads none of that code. */

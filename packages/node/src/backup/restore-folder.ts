@@ -9,7 +9,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { originName } from '@myelin/audit'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
@@ -90,7 +90,7 @@ const restoreRules: OptionRules<RestoreOptions> = {
   from: is.text,
   folder: is.text,
   isWholeCluster: is.flag,
-  passphrase: guarantee(is.text),
+  passphrase: is.text,
   after: is.text,
   holdsJobs: is.flag,
   features: is.list,

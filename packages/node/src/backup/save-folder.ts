@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises'
 import { join, posix, resolve } from 'node:path'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import { featureList } from '../features/feature-list.ts'
@@ -70,7 +70,7 @@ const saveRules: OptionRules<SaveOptions> = {
   target: is.text,
   elsewhere: is.object,
   settings: is.list,
-  passphrase: guarantee(is.text),
+  passphrase: is.text,
   features: is.list,
   clock: is.object,
   random: is.object,

@@ -2,7 +2,7 @@
 // The calling process handles signals and exit codes.
 
 import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { doorPath } from '@myelin/door/socket'
 import { type Handler, type Received, reply } from '@myelin/fabric'
@@ -82,7 +82,7 @@ export interface Daemon extends AsyncDisposable {
 const daemonRules: OptionRules<DaemonOptions> = {
   configuration: is.object,
   home: is.text,
-  passphrase: guarantee(is.text),
+  passphrase: is.text,
   features: is.list,
   logger: is.object,
   clock: is.object,

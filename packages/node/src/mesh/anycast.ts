@@ -2,7 +2,7 @@
 // subscribers, and `Failover` decides when another one may be asked.
 
 import { type Clock, checkedVerdict, type Random, withDeadline } from '@myelin/base'
-import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
+import { is, type OptionRules, optionCheck } from '@myelin/base/options'
 import type { AnycastOptions } from '@myelin/door'
 import {
   type Fabric,
@@ -41,10 +41,10 @@ const anycastRules: OptionRules<AnycastOptions> = {
   signal: is.signal,
   priority: is.oneOf(...mailPriorities),
   balance: is.oneOf(...balances),
-  key: { ...guarantee(is.text), refusesNull: true },
-  isFor: guarantee(is.callback),
+  key: { ...is.text, refusesNull: true },
+  isFor: is.callback,
   isRepeatable: is.flag,
-  isJoined: guarantee(is.flag),
+  isJoined: is.flag,
   trace: is.text,
 }
 

@@ -3,7 +3,7 @@
 // author had sent them in a session, and each member sends them only to those that may receive them.
 
 import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myelin/base'
-import { checkOptions, guarantee, is } from '@myelin/base/options'
+import { checkOptions, is } from '@myelin/base/options'
 import {
   FabricError,
   type GapListener,
@@ -215,7 +215,7 @@ export class MeshGossip implements Disposable {
     options: MeshSubscribeOptions = {},
   ): Disposable {
     checkOptions('mesh.subscribe', options, {
-      validate: guarantee(is.callback),
+      validate: is.callback,
       onGap: is.callback,
       rate: is.object,
       serves: is.either(is.text, is.oneOf(false)),

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -100,16 +99,8 @@ test('roles that are not understood let no member in', async () => {
   assert.deepEqual(host.trust.list(), [])
 })
 
-test('a program that asks for the default role by a wrong name still gets it', async () => {
-  await using bob = await listening('bob')
+test('an unknown option of a token is refused', async () => {
   await using host = await listening('host')
-  await bob.join(await host.invite({ role: 'member' } as never))
-  assert.deepEqual(host.trust.get(bob.id)?.roles, ['member'])
-})
-
-test('another unknown option of a token is named in a warning', async () => {
-  await using host = await listening('host')
-  const warned = once(process, 'warning')
-  await host.invite({ lifetime: 60 } as never)
-  assert.match((await warned)[0].message, /invite has no option "lifetime"; .*lifetimeMs/)
+  const refusal = /invite has no option "lifetime"; .*lifetimeMs/
+  await assert.rejects(host.invite({ lifetime: 60 } as never), refusal)
 })

@@ -8,7 +8,6 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { MyelinError } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import { systemClock } from '@myelin/base/system'
 import { attachAgent, createAgent, openDoor, startAgentWorkers } from '@myelin/node'
 import { entryPoints } from '../../../../scripts/api/entry-points.ts'
@@ -119,16 +118,12 @@ async function find(path: string, made: Record<string, unknown>) {
   }
 }
 
-test('no public call passes over a wrong option in silence', { tags: ['slow'] }, async (t) => {
+test('every public call refuses a wrong option', { tags: ['slow'] }, async (t) => {
   const calls = optionCalls(root, (path) => leftOut.some((pattern) => pattern.test(path)))
   assert.ok(calls.length > 140, `only ${calls.length} calls were found`)
   await using stack = new AsyncDisposableStack()
   const made = await receivers(stack)
   const { id: peer } = stack.use(await createAgent())
-  let said: string[] = []
-  const { emitWarning } = process
-  process.emitWarning = (warning) => void said.push(String(warning))
-  stack.defer(() => void Object.assign(process, { emitWarning }))
   const namesIn = (isOne: (other: OptionCall) => boolean) =>
     new Set(calls.filter(isOne).flatMap(({ names }) => names))
   const faults: string[] = []
@@ -136,8 +131,6 @@ test('no public call passes over a wrong option in silence', { tags: ['slow'] },
   for (const call of calls) {
     const run = await find(call.path, made).catch((error) => void faults.push(error.message))
     if (run === undefined) continue
-    // Calls that share their check would share a warning, so the process has to forget them.
-    for (let i = 0; i < 1024; i += 1) warnOnce('', `${tries} ${i}`)
     const own = namesIn(({ path }) => path === call.path)
     const siblings = namesIn(({ path }) => familyOf(path) === familyOf(call.path))
     const wrong: [string, unknown][] = [
@@ -149,14 +142,12 @@ test('no public call passes over a wrong option in silence', { tags: ['slow'] },
     ]
     for (const [name, value] of wrong) {
       tries += 1
-      said = []
       const ask = (options: object) =>
         run([...argumentsOf(call, peer), options]).catch((error) => error)
       let error = await ask(stoppedAfter(name, value))
       // Settings are copied before they are checked, and every fault in them is refused.
-      if (error === stop && said.length === 0) error = await ask({ [name]: value })
-      if (error instanceof MyelinError) said.push(error.message)
-      if (said.some((text) => text.includes(name))) continue
+      if (error === stop) error = await ask({ [name]: value })
+      if (error instanceof MyelinError && error.message.includes(name)) continue
       faults.push(`${call.path} says nothing about ${name} (${error})`)
       break
     }
@@ -170,7 +161,7 @@ const familyOf = (path: string) => /^myelin:createAgent\(|^[^:]+/.exec(path)?.[0
 
 const stop = new Error('the check has gone on')
 
-/** Ends the call once its check has passed the option, so that a mere warning has no effect either. */
+/** Ends the call once its check has passed the option, so that it has no effect. */
 function stoppedAfter(name: string, value: unknown): object {
   return {
     [name]: value,

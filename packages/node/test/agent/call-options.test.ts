@@ -63,20 +63,23 @@ test('nothing is sent without a guarantee that was asked for', async (t) => {
   assert.deepEqual(heard, [])
 })
 
-test('another unknown name gets one warning, and the call goes on', async (t) => {
-  const { ann, bob, heard, warnings } = await scene(t)
-  for (const round of [1, 2]) await bob.request(ann.id, 'json', round, { timeout: 1 } as never)
-  assert.deepEqual(heard, [1, 2])
-  assert.deepEqual(warnings, ['request has no option "timeout"; did you mean "timeoutMs"?'])
+test('an unknown name, a value of another type and a time without effect are refused', async (t) => {
+  const { ann, bob, heard } = await scene(t)
+  const request = (options: object) => bob.request(ann.id, 'json', 1, options)
+  await assert.rejects(request({ timeout: 1 }), /no option "timeout"; did you mean "timeoutMs"/)
+  await assert.rejects(request({ timeoutMs: '5000' }), /timeoutMs must be a number/)
+  await assert.rejects(bob.mail.send(ann.id, 'json', 1, { ttl: 1 } as never), /"ttlMs"/)
+  await assert.rejects(bob.send(ann.id, 'json', 1, { ttlMs: 1 }), { code: 'FABRIC_OPTION' })
+  await assert.rejects(bob.connect(ann.id, 5000 as never), /takes its options as an object/)
+  await bob.sessions.ping(ann.id)
+  assert.deepEqual(heard, [])
 })
 
-test('what a call has always understood still works', async (t) => {
+test('an option without a value counts as absent', async (t) => {
   const { ann, bob, heard, warnings } = await scene(t)
   await bob.send(ann.id, 'json', 1, { path: 'direct', signal: null, other: undefined } as never)
   await bob.mail.send(ann.id, 'json', 2, { delivery: 'at-least-once', receipt: 'read' } as never)
   assert.deepEqual([heard, warnings], [[1, 2], []])
-  await Promise.all([ann.id].map(bob.connect as never))
-  assert.match(warnings.join(), /^connect takes its options as an object/)
 })
 
 test('a misspelt role makes no member', async () => {
@@ -98,17 +101,6 @@ test('the setting request.timeoutMs limits the requests of a program', async (t)
   await assert.rejects(hasty.request(ann.id, 'echo', new Uint8Array(1)), /no response within 5 ms/)
 })
 
-test('a time limit from the environment is that number', async (t) => {
-  const { ann, bob } = await scene(t)
-  ann.handle('echo', ({ deadlineMs }) =>
-    Uint8Array.of(Math.round((deadlineMs - Date.now()) / 3_600_000)),
-  )
-  const { payload } = await bob.request(ann.id, 'echo', new Uint8Array(0), {
-    timeoutMs: '7200000' as never,
-  })
-  assert.deepEqual([...payload], [2])
-})
-
 test('a job or a message can be passed as options for its signal, whatever data it holds', async (t) => {
   const { ann, bob, heard } = await scene(t)
   const forward = async (word: unknown, options: { readonly signal: AbortSignal }) => {
@@ -124,8 +116,6 @@ test('a job or a message can be passed as options for its signal, whatever data 
     const job = await bob.jobs.submit('mix', word, { attempts: 1 })
     assert.equal(await job.result(), word)
     assert.equal((await ann.request(bob.id, 'json', word)).payload, word)
-    const context = { signal: t.signal, recipe: word, patch: '+1', delivered: false }
-    await forward(word, context)
   }
-  await eventually(() => heard.length === 3 * 3 * 4)
+  await eventually(() => heard.length === 3 * 2 * 4)
 })

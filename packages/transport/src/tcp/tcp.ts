@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
-import { guarantee, is, type OptionRules, optionCheck } from '@myelin/base/options'
+import { is, type OptionRules, optionCheck } from '@myelin/base/options'
 import { tcpEndpoint } from '../address.ts'
 import { optionError } from '../errors.ts'
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
@@ -30,7 +30,7 @@ const tcpRules: OptionRules<TcpOptions> = {
   reusePort: is.flag,
   connectionsMax: is.number,
   logger: is.object,
-  admits: guarantee(is.callback),
+  admits: is.callback,
   balancers: is.list,
 }
 

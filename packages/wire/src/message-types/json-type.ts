@@ -12,7 +12,7 @@ import {
   utf8Decode,
   utf8EncodePooled,
 } from '@myelin/base'
-import { checkOptions, guarantee, is } from '@myelin/base/options'
+import { checkOptions, is } from '@myelin/base/options'
 import { refusedField } from '../encoding/refused-field.ts'
 import { WireError } from '../errors.ts'
 import { warnOfEmptied } from './emptied-value.ts'
@@ -39,7 +39,7 @@ export interface JsonTypeOptions<Payload> {
 export function jsonType<Payload = unknown>(
   options: JsonTypeOptions<Payload>,
 ): MessageType<Payload> {
-  checkOptions('jsonType', options, { name: is.text, accepts: guarantee(is.callback) })
+  checkOptions('jsonType', options, { name: is.text, accepts: is.callback })
   const { name, accepts: given } = options
   const accepts =
     checkedPredicate(`accepts of ${name}`, given) ?? ((_value): _value is Payload => true)

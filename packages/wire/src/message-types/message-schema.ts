@@ -20,7 +20,7 @@ import {
   type Schema,
   text,
 } from '@myelin/base/check'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { decodeMsgpack, encodeMsgpack } from '../encoding/msgpack.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
@@ -44,10 +44,10 @@ export interface SchemaTypeOptions<Payload> {
 const schemaTypeRules: OptionRules<SchemaTypeOptions<object>> = {
   name: is.text,
   id: is.number,
-  capabilities: guarantee(is.number),
-  resource: guarantee(is.callback),
+  capabilities: is.number,
+  resource: is.callback,
   schema: is.object,
-  relate: guarantee(is.callback),
+  relate: is.callback,
 }
 
 /** Makes a message type whose payload is a map with the fields of a schema. */

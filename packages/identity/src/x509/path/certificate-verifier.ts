@@ -6,7 +6,7 @@
 // certificate of the path, or when the next revocation list is due. Refusals are not stored.
 
 import { type Clock, emptyBytes, equalBytes, ok, RecentMap, type Result } from '@myelin/base'
-import { checkOptions, guarantee, is, type OptionRules } from '@myelin/base/options'
+import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { myelinOids } from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
 import { anchorsMax, verifiedCertificateMs, verifiedCertificatesMax } from '../../limits.ts'
@@ -69,8 +69,8 @@ const certificateVerifierRules: OptionRules<CertificateVerifierOptions> = {
   clock: is.object,
   anchors: is.list,
   intermediates: is.list,
-  policy: guarantee(is.object),
-  revocation: guarantee(is.oneOf('hard', 'off', 'soft')),
+  policy: is.object,
+  revocation: is.oneOf('hard', 'off', 'soft'),
 }
 
 /** Verifies certificate chains against trust anchors, revocation lists and a policy. */
@@ -119,7 +119,7 @@ export class CertificateVerifier {
     options: VerifyOptions = {},
   ): Result<VerifiedCertificate, CertificateFault> {
     checkOptions('verify', options, {
-      purpose: guarantee(is.oneOf('any', 'client', 'server', 'session')),
+      purpose: is.oneOf('any', 'client', 'server', 'session'),
       ocsp: is.list,
       lacksLists: is.callback,
     })
