@@ -22,7 +22,7 @@ const lacking = {
   Go: [],
   Java: [],
   Rust: [],
-  C: ['Typed methods'],
+  C: ['Typed methods', 'Closing'],
 } satisfies Record<string, readonly string[]>
 
 export type Language = keyof typeof lacking

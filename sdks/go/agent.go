@@ -3,6 +3,7 @@ package myelin
 import (
 	"context"
 	"sync"
+	"time"
 )
 
 // Agent is a connection with an agent. All methods may be called from any goroutine.
@@ -19,7 +20,7 @@ type Agent struct {
 	reconnector *reconnector
 	// ctx ends when the agent cannot be used any more.
 	ctx context.Context
-	// workers has each open *workerSession as a key.
+	// workers has each open *workerSession as a key, and its *Worker as the value.
 	workers sync.Map
 }
 
@@ -27,9 +28,13 @@ func agentOn(c *connection) *Agent {
 	return &Agent{ID: c.greeting.Agent, Name: c.greeting.Name, Addresses: c.greeting.Addresses, only: c, ctx: c.life}
 }
 
-// Close ends the connection, and with it everything that is open. An agent that this program has
-// started ends, too.
-func (a *Agent) Close() error {
+// Close takes no more work, gives running handlers and jobs ten seconds, and ends the connection with
+// everything that is open. An agent that this program has started ends, too.
+func (a *Agent) Close() error { return a.CloseWithin(drainDefault) }
+
+// CloseWithin is like [Agent.Close] with another limit. With 0, it waits for no handler.
+func (a *Agent) CloseWithin(limit time.Duration) error {
+	a.drain(limit)
 	a.closeWorkers()
 	if a.reconnector != nil {
 		a.reconnector.close()

@@ -34,15 +34,28 @@ func (h *channel) end(err error) {
 }
 
 func (h *channel) take(f *frame) {
+	drain := &h.connection.drain
 	switch {
 	case h.listener.accept != nil:
+	case !drain.admit():
+		if f.op == opRequest {
+			closing := &Error{Code: "FABRIC_NO_HANDLER", Message: "the program is closing", Kind: "recoverable"}
+			// Writing can wait, and the reader of the connection must not.
+			go h.connection.write(&frame{op: opFail, id: f.number, payload: failureOf(closing)})
+		}
 	case f.op == opRequest:
 		// Its cancellation can follow at once.
-		go h.run(f, newQuestion(h.connection, f))
+		asked := newQuestion(h.connection, f)
+		go func() {
+			defer drain.open.Done()
+			h.run(f, asked)
+		}()
 	default:
 		h.listener.enqueue(func() {
+			defer drain.open.Done()
 			// The sender repeats a message whose answer is lost, or learns that it has failed.
-			if f.number == 0 || h.listener.reconnector == nil || h.connection.ctx.Err() == nil {
+			isLost := h.listener.reconnector != nil && h.connection.ctx.Err() != nil
+			if f.number == 0 || !(isLost || drain.hasBegun()) {
 				h.run(f, nil)
 			}
 		})

@@ -20,6 +20,7 @@ type connection struct {
 	stream  io.ReadWriteCloser
 	writing sync.Mutex
 	window  window
+	drain   drain
 	// isRecent is false for an agent of release 0.1, which neither cancels nor streams.
 	isRecent bool
 	// ctx ends with the connection. Its cause is the reason.

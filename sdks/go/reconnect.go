@@ -139,12 +139,15 @@ func (r *reconnector) resume(ctx context.Context, read func() error) error {
 	}
 }
 
+func (r *reconnector) connection() *connection {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return r.current
+}
+
 func (r *reconnector) close() {
 	r.stop(errClosed)
-	r.mutex.Lock()
-	c := r.current
-	r.mutex.Unlock()
-	_ = c.close()
+	_ = r.connection().close()
 	for _, one := range r.registrations() {
 		one.finish(errClosed)
 	}

@@ -103,7 +103,7 @@ func (w *Worker) open(ctx context.Context, c *connection) error {
 	if isUnwanted {
 		session.values.Close()
 	}
-	w.agent.workers.Store(session, nil)
+	w.agent.workers.Store(session, w)
 	go func() {
 		err := session.work(w.handler)
 		w.agent.workers.Delete(session)
@@ -144,7 +144,7 @@ func (w *Worker) lastSession() *workerSession {
 
 // Drain takes no more jobs, waits at most this long for those that run, and closes the worker.
 func (w *Worker) Drain(ctx context.Context, limit time.Duration) error {
-	defer w.Close()
+	defer w.abort()
 	session := w.lastSession()
 	if w.agent.reconnector != nil && session.isOver() {
 		return nil
@@ -152,8 +152,21 @@ func (w *Worker) Drain(ctx context.Context, limit time.Duration) error {
 	return session.connection.call(ctx, "job-drain", map[string]any{"worker": session.number, "drainMs": limit.Milliseconds()}, nil)
 }
 
-// Close aborts the running jobs, which go to other workers.
+// Close drains the worker for ten seconds. Jobs that still run are aborted, and go to other workers.
 func (w *Worker) Close() error {
+	w.closeWithin(drainDefault)
+	return nil
+}
+
+func (w *Worker) closeWithin(limit time.Duration) {
+	w.isClosed.Store(true)
+	ctx, cancel := context.WithTimeout(context.Background(), limit+reportsMax)
+	defer cancel()
+	// It fails if the worker or the agent has closed already.
+	_ = w.Drain(ctx, limit)
+}
+
+func (w *Worker) abort() {
 	w.isClosed.Store(true)
 	session := w.lastSession()
 	session.values.Close()
@@ -161,7 +174,6 @@ func (w *Worker) Close() error {
 		<-session.done
 		w.finish(nil)
 	}()
-	return nil
 }
 
 // closeWorkers comes before the end of the connection, after which the agent would take them for lost.

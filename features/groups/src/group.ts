@@ -413,9 +413,10 @@ export class Group {
   }
 
   #inboxParts(): InboxParts {
-    const { clock, store, self } = this.#parts
+    const { clock, drain, store, self } = this.#parts
     return {
       clock,
+      drain,
       records: this.#records,
       recovers: store.watchRecovery !== undefined,
       write: (collect) =>

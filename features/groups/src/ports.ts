@@ -1,6 +1,7 @@
 // What groups need from the agent.
 
 import type { Clock, Logger, Random } from '@myelin/base'
+import type { Drain } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
 import type { CommitOrder } from './epochs/commit-order.ts'
 import type { GroupIdentity, GroupMember } from './member.ts'
@@ -39,6 +40,8 @@ export interface GroupParts {
   readonly store: GroupStore
   readonly post: GroupPost
   readonly clock: Clock
+  /** Lets a closing agent wait for the loops of readers. @internal */
+  readonly drain?: Drain | undefined
   readonly random: Random
   readonly logger: Logger
   /**

@@ -5,6 +5,7 @@ import { type TestContext, test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { far, narrow, noise, VirtualHosts } from '@myelin/fixtures/networks/virtual-hosts'
 import type { LinkShape } from '@myelin/fixtures/networks/virtual-network'
+import { drainMsDefault } from '../src/limits.ts'
 
 const at = 'bob'
 const large = 1_200_000
@@ -90,7 +91,7 @@ test('a worker that closes does not wait for a far keeper that has closed', asyn
   const { network, alice, bob } = await start(t, narrow)
   alice.jobs.work('q', numbered, { at })
   await network.run((await bob.jobs.submit('q', 1)).parts().next())
-  await network.run(Promise.all([alice.close(), bob.close()]), 6000)
+  await network.run(Promise.all([alice.close(), bob.close()]), drainMsDefault + 6000)
 })
 
 const count = 400

@@ -11,7 +11,13 @@ import {
   withDeadline,
 } from '@myelin/base'
 import type { MessageReader, QueueReaderOptions, ReaderGap } from '@myelin/fabric'
-import { joinGaps, type QueueOutcome, ReadQueue, type Taken } from '@myelin/fabric/reading'
+import {
+  type Drain,
+  joinGaps,
+  type QueueOutcome,
+  ReadQueue,
+  type Taken,
+} from '@myelin/fabric/reading'
 import {
   catchUpMs,
   gapLogMs,
@@ -27,6 +33,7 @@ import type { TopicDatabase } from './topic-database.ts'
 export interface ConsumerParts {
   readonly database: TopicDatabase
   readonly clock: Clock
+  readonly drain?: Drain | undefined
   readonly random: Random
   readonly logger: Logger
   readonly log: LogReader
@@ -68,6 +75,7 @@ export class Consumer {
     this.#isSuspicious = rows.state.isOpen
     this.#queue = new ReadQueue({
       clock,
+      drain: parts.drain,
       count: (entry) => {
         rows.save(entry)
         return entry.isSuspect || entry.attempts > 1 ? database.settled() : undefined

@@ -111,7 +111,8 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
   }
   try {
     const parts = await openParts(options, platform, ends)
-    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, clock, close })
+    const drained = (): Promise<void> => parts.fabric.drain.run(undefined).then(close)
+    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, clock, close: drained })
     for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
     await agent.rejoin()
     return agent as BrowserAgent & MembersOf<Features>

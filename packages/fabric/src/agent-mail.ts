@@ -10,6 +10,7 @@ import { withoutTextMark } from '@myelin/wire/values'
 import type { Connections } from './connections/connections.ts'
 import type { Hiding } from './connections/hiding.ts'
 import type { Link } from './connections/links.ts'
+import type { Drain } from './drain.ts'
 import { type FailureCode, failureNumbers, failureOfNumber, failureOfVerdict } from './errors.ts'
 import { directPath } from './mailbox/direct-path.ts'
 import type { MailJudge } from './mailbox/incoming.ts'
@@ -45,6 +46,7 @@ export interface AgentMailParts extends MailParts {
   readonly log: SecurityLog
   readonly guard: Guard
   readonly types: MessageTypes
+  readonly drain: Drain
   readonly dispatcher: Dispatcher
   readonly hiding: Hiding
   connections(): Connections
@@ -56,6 +58,7 @@ export function agentMailbox(parts: AgentMailParts): Mailbox {
     ...parts,
     refusalOf: (to, type) => refusalOf(parts, to, type),
     handles: (type) => dispatcher.takes(type),
+    isDraining: (type) => dispatcher.isDraining(type),
     handle: (given) => {
       const { from } = given.mail
       dispatcher.dispatch(

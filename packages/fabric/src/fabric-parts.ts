@@ -25,10 +25,10 @@ import { Reception } from './connections/reception.ts'
 import { Targets } from './connections/targets.ts'
 import { DeliveryReceiver } from './delivery/delivery-receiver.ts'
 import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.ts'
+import { Drain } from './drain.ts'
 import type { FabricError } from './errors.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
 import * as limits from './limits.ts'
-import { drainMsDefault } from './limits.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import { CircuitPath } from './messages/circuit-path.ts'
 import { Dispatcher } from './messages/dispatcher.ts'
@@ -78,6 +78,7 @@ export interface FabricParts {
 
 export interface FabricWorks extends MessengerParts {
   readonly targets: Targets
+  readonly drain: Drain
   readonly dispatcher: Dispatcher
   readonly deliverySender: DeliverySender
   readonly deliveryReceiver: DeliveryReceiver
@@ -105,7 +106,8 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     messages: Math.ceil(dataWindowBytes / messageCreditBytes),
     bytes: dataWindowBytes + priorities.length * messageBytesMax,
   }
-  const dispatcher = new Dispatcher({ clock, types, log, logger, shedding, held })
+  const drain = new Drain(clock)
+  const dispatcher = new Dispatcher({ self: id, clock, types, log, logger, shedding, held, drain })
   const deliverySender = new DeliverySender({
     clock,
     random,
@@ -128,6 +130,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     guard,
     log,
     types,
+    drain,
     dispatcher,
     hiding,
     connections: () => connections,
@@ -225,11 +228,14 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     opened: (agent) => mailbox.pathsChanged(agent),
   })
   mailbox.addPath(circuitPath.mail)
+  // A failure is reported when the reception closes.
+  drain.signal.addEventListener('abort', () => reception.stopListening().catch(() => {}))
   return {
     clock,
     guard,
     types,
     shedding,
+    drain,
     dispatcher,
     deliverySender,
     deliveryReceiver,
@@ -246,21 +252,20 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   }
 }
 
-/** Takes nothing new, and gives running handlers and queued messages `drainMs` to finish. */
+/** Follows the drain. The handlers of features and queued messages get the rest of its time. */
 export async function shutDown(
   works: FabricWorks,
   reason: FabricError,
   options: CloseOptions,
 ): Promise<void> {
-  const { drainMs = drainMsDefault } = options
-  const { clock, types, connections, dispatcher, mailbox } = works
+  const { clock, types, connections, dispatcher, drain, mailbox } = works
   works.deliverySender.close(reason)
   mailbox.stop(reason)
   connections.close()
   await works.reception.close(reason)
-  const endMs = clock.monotonicMs() + drainMs
-  const drain = { clock, timeoutMs: drainMs, what: 'the drain' }
-  await withDeadline(dispatcher.idle(), drain).catch(() => {})
+  const endMs = clock.monotonicMs() + drain.leftMs
+  const limit = { clock, timeoutMs: drain.leftMs, what: 'the drain' }
+  await withDeadline(dispatcher.idle(), limit).catch(() => {})
   works.deliveryReceiver.flush()
   try {
     await mailbox.close()

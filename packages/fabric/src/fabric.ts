@@ -26,6 +26,7 @@ import type {
   OwnedGroup,
 } from './datagrams/ports.ts'
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
+import type { Drain } from './drain.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
 import { FabricPeers } from './fabric-peers.ts'
@@ -91,8 +92,8 @@ export class Fabric extends FabricPeers implements Agent {
   readonly shedding: Shedding
   /** Set while the agent closes within a limit that the user has given. Features then wait for no transfer. */
   isCloseLimited = false
-  /** That limit. @internal */
-  closeLimitMs = 0
+  /** The first phase of `close`, which whatever else the agent has must follow. @internal */
+  readonly drain: Drain
   /** The peers that may get what is not addressed to them. */
   readonly audience: Audience
   /** Set while the agent retains topics. Returns undefined for any other topic. @internal */
@@ -119,6 +120,7 @@ export class Fabric extends FabricPeers implements Agent {
     this.#closing = closing
     this.closeSignal = closing.signal
     this.#parts = works
+    this.drain = works.drain
     this.internals = { parts, works }
     this.#messenger = new Messenger({ ...works, requestTimeoutMs: parts.requestTimeoutMs })
     this.sendMail = mailSender(works, parts.gateOfAbsent)
@@ -407,16 +409,11 @@ export class Fabric extends FabricPeers implements Agent {
     return this.close()
   }
 
-  /** Aborts the `signal` of every handler. `close` does so too, but other parts may close before. */
-  abortHandlers(): void {
-    this.#parts.dispatcher.abort(new FabricError('FABRIC_CLOSED', 'the agent is closing'))
-  }
-
   async #shutDown(options: CloseOptions): Promise<void> {
     const reason = new FabricError('FABRIC_CLOSED', 'the agent is closed; create another', {
       kind: 'usage',
     })
-    this.abortHandlers()
+    void this.drain.run(options.drainMs)
     this.#closing.abort(reason)
     await shutDown(this.#parts, reason, options)
   }

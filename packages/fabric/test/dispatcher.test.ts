@@ -8,6 +8,7 @@ import { type Gate, SecurityLog } from '@myelin/guard'
 import { AgentKeys } from '@myelin/identity'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { builtInMessageTypes } from '@myelin/wire'
+import { Drain } from '../src/drain.ts'
 import { FabricError, failureNumbers } from '../src/errors.ts'
 import type { Deliverable } from '../src/messages/deliverable.ts'
 import { Dispatcher } from '../src/messages/dispatcher.ts'
@@ -23,6 +24,8 @@ function scene() {
   const shedding = new Shedding(() => {})
   const dispatcher = new Dispatcher({
     clock,
+    drain: new Drain(clock),
+    self: AgentKeys.generate(systemRandom).agent,
     types: builtInMessageTypes(),
     log: new SecurityLog(clock, logger),
     logger,

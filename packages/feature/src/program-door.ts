@@ -3,7 +3,7 @@
 import type { Clock, Logger } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
-import type { MessageEnds, MessageReader } from '@myelin/fabric/reading'
+import type { Drain, MessageEnds, MessageReader } from '@myelin/fabric/reading'
 
 /** Calls declared methods on one connection. */
 export interface DoorMethods<Methods extends MethodTypes<Methods>> {
@@ -32,6 +32,8 @@ export interface DoorReading {
 export interface ProgramDoor<Methods extends MethodTypes<Methods>> {
   readonly clock: Clock
   readonly logger: Logger
+  /** Runs before the program detaches. */
+  readonly drain: Drain
   /** Aborts when the program detaches. */
   readonly closeSignal: AbortSignal
   /** Waits a while for an agent that is away. */

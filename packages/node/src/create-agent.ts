@@ -196,7 +196,7 @@ async function compose(
     // The features add the members that its class lacks.
     const whole = agent as ConfiguredAgent & AgentMembers
     hosting?.prepare(whole)
-    acceptContracts(whole, whole.closeSignal)
+    acceptContracts(whole, agent.fabric.closeSignal)
     const named = withEarlierNames(whole, { fabric: agent.fabric, memory, refreshHome })
     const isRemoved = (id: AgentId) => belongings.access.isRemoved(id)
     agent.use(

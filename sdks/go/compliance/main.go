@@ -259,6 +259,8 @@ func (d *driver) obey(ctx context.Context, message *myelin.Message) ([]byte, err
 		if deadline, _ := ctx.Deadline(); time.Until(deadline) > 0 && time.Until(deadline) <= 10*time.Second {
 			return []byte("soon"), nil
 		}
+	case "slow":
+		time.Sleep(time.Second)
 	case "hold":
 		select {
 		case <-d.release:

@@ -189,6 +189,7 @@ public final class Driver {
                 long leftMs = Duration.between(Instant.now(), message.signal().deadline().orElseThrow()).toMillis();
                 if (leftMs > 0 && leftMs <= 10_000) return payloadOf("soon");
             }
+            case "slow" -> Thread.sleep(1000);
             case "hold" -> release.await();
             default -> {}
         }

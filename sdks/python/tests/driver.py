@@ -141,6 +141,8 @@ class Driver:
             await self.cancellation(message.signal)
         if message.buffer == b"deadline" and 0 < message.time_left <= 10:
             return b"soon"
+        if message.buffer == b"slow":
+            await asyncio.sleep(1)
         if message.buffer == b"hold":
             await self.released.wait()
         return message.buffer
@@ -281,7 +283,7 @@ class Driver:
             job.set_result([job.attempt, start])
 
         self.worker = await self.agent.jobs.work(queue, take_steps, **keywords(options))
-        self.places[queue] = lambda: self.worker.aclose(0)
+        self.places[queue] = self.worker.aclose
 
     async def drain(self, ms):
         await self.worker.aclose(int(ms) / 1000)

@@ -1,5 +1,6 @@
 //! Hands what arrives on a channel to a handler, and answers.
 
+use crate::drain::Admitted;
 use crate::frame::{self, Frame, CREDIT_BYTES};
 use crate::link::{lock, Link, Taker};
 use crate::{field, json, message, quote, Agent, Error, Listener, Message, Signal};
@@ -114,10 +115,16 @@ impl Agent {
             let messages = lane(channel.clone());
             let taker = move |taken: Result<Frame, Error>| match taken {
                 Ok(request) if request.op == frame::REQUEST => {
+                    let Some(admitted) = channel.admit(&request) else {
+                        return;
+                    };
                     // Its cancellation can follow at once.
                     let answering = Answering::new(&channel.link, &request);
                     let (channel, run) = (channel.clone(), run.clone());
-                    std::thread::spawn(move || run(&channel, request, answering));
+                    std::thread::spawn(move || {
+                        run(&channel, request, answering);
+                        drop(admitted);
+                    });
                 }
                 other => messages(other),
             };
@@ -148,11 +155,13 @@ fn lane(
     is_restored: bool,
     run: impl Fn(&Channel, Frame) + Send + 'static,
 ) -> impl Fn(Arc<Channel>) -> Taker {
-    let (arrived, frames) = mpsc::channel::<(Arc<Channel>, Frame)>();
+    let (arrived, frames) = mpsc::channel::<(Arc<Channel>, Frame, Admitted)>();
     std::thread::spawn(move || {
-        for (channel, frame) in frames {
+        for (channel, frame, _admitted) in frames {
             // The sender repeats a message whose answer is lost, or learns that it has failed.
-            if !is_restored || frame.number == 0 || channel.link.is_open() {
+            let is_lost = is_restored && !channel.link.is_open();
+            let is_left = frame.op == frame::MESSAGE && channel.link.drain.has_begun();
+            if frame.number == 0 || !(is_lost || is_left) {
                 run(&channel, frame);
             }
         }
@@ -161,7 +170,9 @@ fn lane(
         let arrived = arrived.clone();
         Arc::new(move |taken| match taken {
             Ok(frame) if frame.op == frame::MESSAGE || frame.op == frame::REQUEST => {
-                drop(arrived.send((channel.clone(), frame)))
+                if let Some(admitted) = channel.admit(&frame) {
+                    drop(arrived.send((channel.clone(), frame, admitted)))
+                }
             }
             _ => {}
         })
@@ -200,6 +211,18 @@ impl Channel {
             link: link.clone(),
             handled_bytes: Mutex::new(0),
         })
+    }
+
+    /// A program that is closing refuses a request, and leaves a message to be delivered again.
+    fn admit(&self, frame: &Frame) -> Option<Admitted> {
+        let admitted = Admitted::new(&self.link);
+        if admitted.is_none() && frame.op == frame::REQUEST {
+            let (link, number) = (self.link.clone(), frame.number);
+            let closing = Error::new("FABRIC_NO_HANDLER", "the program is closing");
+            // Writing can wait, and a taker must not.
+            std::thread::spawn(move || link.send(&closing.frame(number)));
+        }
+        admitted
     }
 
     fn run(&self, frame: Frame, handler: impl FnOnce(&Message) -> Result<Frame, Error>) {

@@ -6,6 +6,7 @@
 
 mod base64;
 mod channel;
+mod drain;
 mod error;
 mod frame;
 mod handling;
@@ -386,9 +387,17 @@ fn text(answer: Message) -> String {
     String::from_utf8_lossy(&answer.payload).into_owned()
 }
 
+impl Agent {
+    /// Takes no more work, waits at most this long for running handlers and jobs, and ends the connection. Dropping
+    /// the agent does the same with ten seconds.
+    pub fn close(self, limit: Duration) {
+        self.link.close(limit);
+    }
+}
+
 impl Drop for Agent {
     fn drop(&mut self) {
-        self.link.close();
+        self.link.close(drain::DRAIN_DEFAULT);
         let Some(child) = &mut self.child else { return };
         let started = Instant::now();
         while matches!(child.try_wait(), Ok(None)) {

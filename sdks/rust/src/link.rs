@@ -1,5 +1,6 @@
 //! The connection with an agent. One thread reads it; every other thread may write.
 
+use crate::drain::Drain;
 use crate::frame::{self, Frame};
 use crate::{field, items, member, Error, Signal};
 use std::collections::HashMap;
@@ -22,8 +23,9 @@ pub struct Link {
     has_readers: AtomicBool,
     /// Cancelled when the connection has ended.
     pub ended: Signal,
-    /// The channels of workers. Some may have ended.
-    pub workers: Mutex<Vec<u32>>,
+    /// The channels of workers, with the parameters that name each. Some may have ended.
+    pub workers: Mutex<Vec<(u32, String)>>,
+    pub drain: Drain,
     state: Mutex<State>,
     /// Tells that the window or the end has changed.
     changed: Condvar,
@@ -61,6 +63,7 @@ impl Link {
             has_readers: AtomicBool::new(false),
             ended: Signal::new(),
             workers: Mutex::default(),
+            drain: Drain::default(),
             state: Mutex::new(state),
             changed: Condvar::new(),
             output: Mutex::new(output),
@@ -229,7 +232,7 @@ impl Link {
     /// The agent takes a worker that ends with its connection for lost.
     pub fn close_workers(&self) {
         let workers = std::mem::take(&mut *lock(&self.workers));
-        for id in workers.into_iter().filter(|id| self.has(*id)) {
+        for (id, _) in workers.into_iter().filter(|(id, _)| self.has(*id)) {
             self.send(&Frame::about(frame::CLOSE, id));
         }
     }

@@ -146,7 +146,9 @@ impl Reconnector {
         drop(closed);
     }
 
-    pub fn close(&self) {
+    pub fn close(&self, limit: Duration) {
+        let current = lock(&self.current).clone();
+        crate::drain::drain(&current, limit);
         let reason = Error::closed("the connection is closed");
         // First, so that nothing takes the end of the link for a restart.
         self.closed.abort(reason.clone());

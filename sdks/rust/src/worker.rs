@@ -1,6 +1,7 @@
 //! Jobs, from the side of their worker.
 
 use crate::channel::{self, OpenChannel};
+use crate::drain::{drain_worker, DRAIN_DEFAULT};
 use crate::handling::surviving;
 use crate::job::{number_of, value_of};
 use crate::json::{field, is_one, member, object, quote};
@@ -14,7 +15,7 @@ use std::time::Duration;
 /// How long this process may be frozen before its jobs go to other workers.
 const LEASE_MS_DEFAULT: &str = "30000";
 
-/// Takes jobs from a queue. Dropping it aborts those that run, and they go to other workers.
+/// Takes jobs from a queue. Dropping it drains it for ten seconds; jobs that still run then go to other workers.
 #[must_use = "the worker is closed when this is dropped"]
 pub struct Worker {
     channel: OpenChannel,
@@ -114,8 +115,8 @@ impl Session {
             ended,
         };
         let mut workers = lock(&link.workers);
-        workers.retain(|id| link.has(*id));
-        workers.push(session.id);
+        workers.retain(|(id, _)| link.has(*id));
+        workers.push((session.id, session.about.clone()));
 
         let Session { link, ended, .. } = session.clone();
         std::thread::spawn(move || take_jobs(&link, news, &ended, handler));
@@ -141,16 +142,25 @@ impl Session {
 impl Worker {
     /// Takes no more jobs, waits at most this long for those that run, and closes the worker.
     pub fn drain(self, limit: Duration) -> Result<(), Error> {
+        self.close(limit)
+    }
+
+    fn close(&self, limit: Duration) -> Result<(), Error> {
         self.channel.take();
-        let session = lock(&self.session).clone();
-        let Some(session) = session.filter(|one| !self.is_restored || one.link.has(one.id)) else {
-            return Ok(());
+        let session = lock(&self.session).take();
+        let drained = match &session {
+            Some(one) if !self.is_restored || one.link.has(one.id) => {
+                drain_worker(&one.link, &one.about, limit)
+            }
+            _ => Ok(()),
         };
-        let parameters = object(
-            &session.about,
-            &[("drainMs", &limit.as_millis().to_string())],
-        )?;
-        session.link.call("job-drain", &parameters, None).map(drop)
+        let reopened = lock(&self.session);
+        session
+            .iter()
+            .chain(reopened.iter())
+            .for_each(Session::close);
+        self.closed.abort(closed_worker());
+        drained
     }
 
     /// Waits until no more jobs arrive, because the agent has gone for example, and returns why. With
@@ -166,10 +176,8 @@ impl Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        self.channel.take();
-        let session = lock(&self.session);
-        session.iter().for_each(Session::close);
-        self.closed.abort(closed_worker());
+        // It fails if the agent has closed already.
+        let _ = self.close(DRAIN_DEFAULT);
     }
 }
 

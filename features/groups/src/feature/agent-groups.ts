@@ -205,6 +205,7 @@ export async function openGroups(
     },
     store: await openStore(opened),
     clock,
+    drain: fabric.drain,
     random,
     logger,
     objects,

@@ -3,6 +3,7 @@
 
 import { type Clock, concatBytes, hexDecode, hexEncode } from '@myelin/base'
 import {
+  type Drain,
   joinGaps,
   type MessageReader,
   type QueueEntry,
@@ -29,6 +30,7 @@ export interface TakenGroupMessage extends GroupMessage, Taken {}
 
 export interface InboxParts {
   readonly clock: Clock
+  readonly drain?: Drain | undefined
   readonly records: GroupRecords
   /** Whether the store repeats a write that has failed, so that reading can go on meanwhile. */
   readonly recovers: boolean
@@ -71,8 +73,8 @@ export class Inbox {
   #writing: Promise<void> = Promise.resolve()
 
   constructor(parts: InboxParts, loaded: ReadonlyMap<string, Uint8Array>) {
-    const { clock, records } = parts
-    const shared = { clock, settled: () => this.#writing }
+    const { clock, drain, records } = parts
+    const shared = { clock, drain, settled: () => this.#writing }
     this.#parts = parts
     this.#unread = new ReadQueue({
       ...shared,

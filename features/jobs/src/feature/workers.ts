@@ -7,6 +7,7 @@ import type { AttemptParts } from '../attempt.ts'
 import type { QueueBackend } from '../backend.ts'
 import { ChildWaits } from '../child-waits.ts'
 import { closed } from '../errors.ts'
+import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import { signingInTurns } from '../result-signing.ts'
 import type { Retrier } from '../retrier.ts'
@@ -57,8 +58,9 @@ export class Workers {
   readonly sign: (leaf: Uint8Array) => Promise<Uint8Array>
   readonly #started = new Map<
     QueueWorker,
-    StartedWorker & { readonly search: KeeperSearch | undefined; readonly isOwn: boolean }
+    StartedWorker & { readonly search: KeeperSearch | undefined }
   >()
+  readonly #draining: Disposable
   #isClosed = false
 
   constructor(parts: WorkersParts) {
@@ -66,6 +68,9 @@ export class Workers {
     this.#answers = new AnswerRights(parts.host)
     this.waits = new ChildWaits(parts.host.clock)
     this.sign = signingInTurns(parts.host.home.keys, parts.host.clock)
+    this.#draining = parts.host.fabric.drain.addWorker((drainMs) =>
+      this.#closeAll(drainMs ?? drainMsDefault, drainMs !== undefined),
+    )
   }
 
   get all(): readonly QueueWorker[] {
@@ -128,7 +133,7 @@ export class Workers {
       close: (drainMs, terms) => stop(worker.close(drainMs, terms)),
       abandon: () => stop(worker.abandon()),
     }
-    this.#started.set(worker, { ...started, search, isOwn: program === this })
+    this.#started.set(worker, { ...started, search })
     return started
   }
 
@@ -137,17 +142,16 @@ export class Workers {
     for (const { search } of this.#started.values()) search?.meet(keeper)
   }
 
-  /**
-   * Running jobs go back to their queues. Another program cannot drain its workers before the agent stops,
-   * so those get `drainMs` first, if the owner has set that.
-   */
+  /** Jobs that are still running go back to their queues. */
   async close(): Promise<void> {
+    this.#draining[Symbol.dispose]()
+    await this.#closeAll(0, this.#parts.host.fabric.isCloseLimited)
+  }
+
+  async #closeAll(drainMs: number, isFixed: boolean): Promise<void> {
     this.#isClosed = true
-    const { isCloseLimited: isFixed, closeLimitMs } = this.#parts.host.fabric
     await Promise.all(
-      Array.from(this.#started.values(), ({ close, isOwn }) =>
-        close(isOwn ? 0 : closeLimitMs, { isFixed }),
-      ),
+      Array.from(this.#started.values(), ({ close }) => close(drainMs, { isFixed })),
     )
   }
 }

@@ -67,11 +67,15 @@ export class TopicStore {
   }
 
   consumerOf(name: ReaderName, parts: Pick<ConsumerParts, 'log' | 'keep'>): Consumer {
-    const { clock, random, logger } = this.#host
+    const { clock, fabric, random, logger } = this.#host
+    const { drain } = fabric
     const deleted = (): void => void this.#consumers.delete(keyOf(name))
     const consumer =
       this.#consumers.get(keyOf(name)) ??
-      new Consumer({ database: this.database, clock, random, logger, deleted, ...parts }, name)
+      new Consumer(
+        { database: this.database, clock, drain, random, logger, deleted, ...parts },
+        name,
+      )
     this.#consumers.set(keyOf(name), consumer)
     return consumer
   }

@@ -1,6 +1,5 @@
 // Puts an attached agent together.
 
-import { withDeadline } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import {
@@ -32,7 +31,6 @@ import { searchDoor } from './door-search.ts'
 import { receivedOf } from './received.ts'
 
 const { checkOptions } = rules
-const drainMsDefault = 10_000
 
 /** The result also has the members that the features add. */
 export async function attach(
@@ -46,7 +44,7 @@ export async function attach(
   const attachment = new Attachment(await searchDoor(options), logger)
   const { closeSignal } = attachment
   const types = typesAt(attachment)
-  const handlers = new AttachedHandlers(types, logger)
+  const handlers = new AttachedHandlers(types, logger, attachment.drain)
   const { ask, askStream, post, publish, ...sending } = sendingOf(attachment, types)
   const receiving = receivingOf(attachment, types, handlers)
   const { box, ...calls } = callsOf(attachment, types)
@@ -54,11 +52,7 @@ export async function attach(
   let closing: Promise<void> | undefined
   const close: AttachedCore['close'] = async (terms = {}) => {
     checkOptions('close', terms, rules.closeRules)
-    const limit = { clock, timeoutMs: terms.drainMs ?? drainMsDefault, what: 'the handlers' }
-    closing ??= attachment.close((link) => {
-      const drained = handlers.drain(closeSignal.reason).then(() => link.settle())
-      return withDeadline(drained, limit).catch(() => {})
-    })
+    closing ??= attachment.close(terms.drainMs)
     await closing
   }
   const members = await featureMembers(attachment, types, features)
@@ -112,7 +106,7 @@ export async function attach(
       }) as AttachedCore['topics']['subscribe'],
     },
     close,
-    closeSignal,
+    closeSignal: attachment.drain.signal,
     [Symbol.asyncDispose]: () => close(),
   } as AttachedCore
   acceptContracts(agent, closeSignal)
@@ -128,6 +122,7 @@ async function featureMembers(
   const door: ProgramDoor<object> = {
     clock,
     logger: attachment.logger,
+    drain: attachment.drain,
     closeSignal: attachment.closeSignal,
     reach: async (signal) => methodsAt(await attachment.reach(signal)),
     hold: (work) => attachment.hold(work),

@@ -161,7 +161,7 @@ export interface CommonCore
   readonly topics: ContractTopics & CommonTopics
   /** Undefined if the agent is in no mesh. */
   readonly mesh: (ContractMesh<Balancing, Registration> & CommonMesh) | undefined
-  /** Waits up to `drainMs` for handlers and writes. An own agent then ends, and an attached program detaches. */
+  /** Waits up to `drainMs` for handlers, jobs and writes. An own agent then ends, and an attached program detaches. */
   close(options?: { readonly drainMs?: number | undefined }): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when you call `close`. */
   readonly closeSignal: AbortSignal

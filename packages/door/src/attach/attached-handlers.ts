@@ -4,6 +4,7 @@ import type { Logger } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import { encodeAnswer, FabricError, isStreamOfValues, Refusal } from '@myelin/fabric'
+import type { Drain } from '@myelin/fabric/reading'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, frameHeadBytes, op, streamedFlag } from '../protocol/door-frame.ts'
 import type { AttachedHandler } from './attached-agent.ts'
@@ -25,11 +26,16 @@ interface Run {
 export class AttachedHandlers {
   readonly #types: MessageTypes
   readonly #logger: Logger
-  readonly #running = new Map<AbortController, Promise<void>>()
+  readonly #drain: Drain
+  readonly #running = new Set<AbortController>()
 
-  constructor(types: MessageTypes, logger: Logger) {
+  constructor(types: MessageTypes, logger: Logger, drain: Drain) {
     this.#types = types
     this.#logger = logger
+    this.#drain = drain
+    drain.signal.addEventListener('abort', () => {
+      for (const stop of this.#running) stop.abort(drain.signal.reason)
+    })
   }
 
   take(link: DoorLink, frame: DoorFrame, handler: AttachedHandler<unknown>): void {
@@ -37,16 +43,14 @@ export class AttachedHandlers {
     this.add(this.#run(link, frame, handler, stop), stop)
   }
 
-  /** Lets `drain` wait for a handler. The promise must not reject. */
+  /** Lets the drain wait for a handler. The promise must not reject. */
   add(running: Promise<void>, stop = new AbortController()): void {
-    this.#running.set(stop, running)
-    void running.then(() => this.#running.delete(stop))
-  }
-
-  /** Aborts the signals of the running handlers, and resolves when they have ended. */
-  async drain(reason: unknown): Promise<void> {
-    for (const stop of this.#running.keys()) stop.abort(reason)
-    await Promise.all(this.#running.values())
+    this.#running.add(stop)
+    this.#drain.begin()
+    void running.then(() => {
+      this.#running.delete(stop)
+      this.#drain.end()
+    })
   }
 
   /** Never rejects. */

@@ -39,6 +39,7 @@ interface Channel {
 
 export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
   readonly clock = clock
+  readonly drain: Attachment['drain']
   readonly outlivesLoop: boolean
   /** Resolves when the agent has opened the reader. */
   readonly ready: Promise<void>
@@ -52,6 +53,7 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
   constructor(attachment: Attachment, request: InboxRequest) {
     this.#attachment = attachment
     this.#request = request
+    this.drain = attachment.drain
     // Released programs go on with the reader of their mail after a loop.
     this.outlivesLoop = request.op === op.inbox && request.options.attemptsMax === undefined
     this.#kept = attachment.keep('the inbox', async (link, signal) => {

@@ -16,7 +16,8 @@ export function receivingOf(
   types: MessageTypes,
   handlers: AttachedHandlers,
 ) {
-  const { logger, closeSignal } = attachment
+  const { logger } = attachment
+  const closeSignal = attachment.drain.signal
   const requireType = (type: string): void => {
     if (types.get(type) === undefined) encodePayload(types, type, undefined)
   }
@@ -32,14 +33,14 @@ export function receivingOf(
       type,
       options: JSON.stringify({ ...sharing, isCancellable: true }),
     }
-    return attachment.keep(`the handler of "${type}"`, (link, signal) =>
+    return attachment.keepUntilDrain(`the handler of "${type}"`, (link, signal) =>
       link.open(frame, { signal, take: (one) => handlers.take(link, one, handler as never) }),
     )
   }
   return {
     handle,
     handleStream(type: string, handler: StreamHandler): Subscription {
-      return attachment.keep(`the streams of "${type}"`, (link, signal) => {
+      return attachment.keepUntilDrain(`the streams of "${type}"`, (link, signal) => {
         link.requireExact()
         const take = (one: DoorFrame) => handlers.add(serveStream(link, one, { handler, logger }))
         return link.open({ op: op.accept, type }, { signal, take })

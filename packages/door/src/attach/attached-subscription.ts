@@ -27,18 +27,25 @@ export function subscribe(
   { attachment, types }: Parts,
   pattern: string,
   handler: (publication: Publication) => unknown,
-  { onGap, isMesh }: SubscribeOptions & { readonly isMesh?: true } = {},
+  {
+    onGap,
+    isMesh,
+    isQueued,
+  }: SubscribeOptions & { readonly isMesh?: true; readonly isQueued?: true } = {},
 ): Subscription {
+  // What waits in the queue of a reader has not begun.
+  const drain = isQueued ? undefined : attachment.drain
   const hasGaps = () => attachment.greeting.extensions?.includes('gaps') === true
   if (onGap !== undefined && !hasGaps()) {
     const message =
       'onGap needs an agent of release 0.4.0 or later; restart the agent with this release'
     throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
   }
-  return attachment.keep(`the topic "${pattern}"`, (link, signal) => {
+  return attachment.keepUntilDrain(`the topic "${pattern}"`, (link, signal) => {
     const take = async (frame: DoorFrame): Promise<void> => {
       const { type = 'data', number, gap, missed } = JSON.parse(frame.options || '{}')
       const { type: topic, peer } = frame
+      drain?.begin()
       try {
         if (missed !== undefined) await onGap?.({ from: peer as AgentId, topic, ...missed })
         else
@@ -51,6 +58,7 @@ export function subscribe(
         })
       }
       link.credit(frame)
+      drain?.end()
     }
     const options = JSON.stringify({
       isMesh,
@@ -69,7 +77,7 @@ export function readTopic(
   { signal, onGap }: TopicReaderOptions = {},
 ): TopicReader {
   signal?.throwIfAborted()
-  const end = AbortSignal.any([parts.attachment.closeSignal, ...(signal ? [signal] : [])])
+  const end = AbortSignal.any([parts.attachment.drain.signal, ...(signal ? [signal] : [])])
   // The credit limits what waits here.
   const queue = new AsyncQueue<[Publication, () => void]>(doorCreditBytesMax, ([, taken]) =>
     taken(),
@@ -78,7 +86,7 @@ export function readTopic(
     parts,
     pattern,
     (one) => new Promise<void>((taken) => queue.push([one, taken])),
-    { onGap },
+    { onGap, isQueued: true },
   )
   const dispose = (): void => {
     end.removeEventListener('abort', dispose)

@@ -5,6 +5,7 @@ import { type Logger, sleep, withDeadline } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import { FabricError, type Subscription } from '@myelin/fabric'
+import { Drain } from '@myelin/fabric/reading'
 import type { DoorLink } from './door-link.ts'
 import { absent, type Greeted, greetAt, searchPauseMs } from './door-search.ts'
 
@@ -17,8 +18,10 @@ type Open = (link: DoorLink, signal: AbortSignal) => Promise<{ readonly ended: P
 
 export class Attachment {
   readonly logger: Logger
+  readonly drain: Drain = new Drain(clock)
   readonly #closing = new AbortController()
   readonly #kept = new Set<AbortController>()
+  readonly #working = new Set<AbortController>()
   /** What waits for the next connection, in its order. */
   readonly #waiting = new Set<() => void>()
   #door: Greeted
@@ -49,7 +52,7 @@ export class Attachment {
   }
 
   /** Keeps a channel open until it is disposed. Only a first refusal is final, and rejects `ready`. */
-  keep(what: string, open: Open): Subscription {
+  keep(what: string, open: Open, kept: Set<AbortController> = this.#kept): Subscription {
     this.closeSignal.throwIfAborted()
     const stop = new AbortController()
     const { signal } = stop
@@ -80,11 +83,11 @@ export class Attachment {
         await withDeadline(link.ended, pause).catch(() => {})
       }
     }
-    this.#kept.add(stop)
+    kept.add(stop)
     run()
       .catch((error: unknown) => signal.aborted || ready.reject(error))
       .finally(() => {
-        this.#kept.delete(stop)
+        kept.delete(stop)
         ready.resolve()
       })
     return { ready: ready.promise, [Symbol.dispose]: () => stop.abort(closed()) }
@@ -95,13 +98,23 @@ export class Attachment {
     return this.#door.link.hold(work)
   }
 
-  /** Closes the channels at once, and the connection after `drain`. */
-  async close(drain: (link: DoorLink) => Promise<unknown>): Promise<void> {
+  /** The same for a channel that brings work. It closes when the drain begins. */
+  keepUntilDrain(what: string, open: Open): Subscription {
+    if (this.drain.signal.aborted) throw closed()
+    return this.keep(what, open, this.#working)
+  }
+
+  /** Drains, closes the channels, and ends the connection when the writes in flight are done. */
+  async close(drainMs: number | undefined): Promise<void> {
+    const drained = this.drain.run(drainMs)
+    for (const stop of this.#working) stop.abort(closed())
+    await drained
     this.#closing.abort(closed())
     for (const stop of this.#kept) stop.abort(this.closeSignal.reason)
     for (const wake of this.#waiting) wake()
     const { link } = this.#door
-    await drain(link)
+    const limit = { clock, timeoutMs: this.drain.leftMs, what: 'the writes' }
+    await withDeadline(link.settle(), limit).catch(() => {})
     await link.greet().catch(() => {})
     link.close()
     await link.ended

@@ -38,6 +38,7 @@ import { Questions } from './questions.ts'
 export interface DoorProgramParts {
   readonly agent: NarrowedAgent
   readonly logger: Logger
+  readonly drain?: ProgramParts['drain']
   readonly readWaiting?: ReadWaiting | undefined
   /** What the answer to `hello` announces beyond what every door can do. */
   readonly extensions?: readonly string[]
@@ -258,6 +259,7 @@ export class DoorProgram {
     return {
       agent,
       questions: this.#questions,
+      drain: this.#given.drain,
       isExact: false,
       posts: new Posts({
         agent,

@@ -84,41 +84,59 @@ export function feedReader(
 ): void {
   const inflow = new Inflow(credit, parts.write)
   const stop = new AbortController()
-  openChannel(id, inflow, parts, { ...reader, cancel: () => stop.abort() })
+  const cancel = (): void => stop.abort()
+  /** The messages that the program has not ended. A closing agent waits for them. */
+  const held = new Set<Handed>()
+  const ended = (handed: Handed): void => void (held.delete(handed) && parts.drain?.end())
+  const close = (): void => {
+    reader[Symbol.dispose]()
+    held.forEach(ended)
+  }
+  openChannel(id, inflow, parts, { ...reader, cancel, [Symbol.dispose]: close })
+  const draining = parts.drain?.signal
+  if (draining?.aborted) cancel()
+  draining?.addEventListener('abort', cancel)
   const read = async () => {
     for (;;) {
       // What the program has no room for stays where other readers find it.
       await inflow.room()
       const handed = await reader.next(stop.signal)
       if (handed === undefined) return
-      hand(handed, id, inflow, parts)
+      held.add(handed)
+      parts.drain?.begin()
+      void hand(handed, id, inflow, parts).then(() => ended(handed))
     }
   }
   // After a cancellation, the channel stays open, so that the program keeps what it has.
-  void read().then(
-    () => inflow.isClosed || parts.finish(id),
-    (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(id, error),
-  )
+  void read()
+    .then(
+      () => inflow.isClosed || parts.finish(id),
+      (error: unknown) => inflow.isClosed || stop.signal.aborted || parts.finish(id, error),
+    )
+    .finally(() => draining?.removeEventListener('abort', cancel))
 }
 
 /** The answer takes effect before the program's next frame, which may close the reader. */
-function hand(handed: Handed, id: number, inflow: Inflow, parts: ProgramParts): void {
+function hand(handed: Handed, id: number, inflow: Inflow, parts: ProgramParts): Promise<void> {
+  const ended = Promise.withResolvers<void>()
   const { from: peer, type, payload, ends } = handed
   const { questions } = parts
   const number = questions.nextNumber()
   const reject = (): void => {
     questions.forget(number)
     ends.release()
+    ended.resolve()
   }
   const resolve = (answer: DoorFrame): void => {
     questions.forget(number)
-    void endMail(handed, answer, parts)
+    ended.resolve(endMail(handed, answer, parts))
   }
   questions.expect(number, { resolve, reject })
   const options = JSON.stringify(handed.options)
   const frame = { op: op.message, id, number, peer, type, options, payload }
   const deliver = async () => await inflow.deliver(frame, handed)
   deliver().catch(reject)
+  return ended.promise
 }
 
 /** Confirms when the end of the mail is on disk. */

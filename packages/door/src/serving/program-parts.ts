@@ -1,5 +1,6 @@
 // What the parts of a program's connection need of each other.
 
+import type { Drain } from '@myelin/fabric/reading'
 import type { FrameParts } from '../protocol/door-frame.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
 import type { Questions } from './questions.ts'
@@ -27,6 +28,8 @@ export interface Entry {
 export interface ProgramParts {
   readonly agent: NarrowedAgent
   readonly questions: Questions
+  /** That of the agent. */
+  readonly drain: Drain | undefined
   /** Whether the program has asked for the extension `exact`. */
   isExact: boolean
   /** Aborts when the program has gone. */

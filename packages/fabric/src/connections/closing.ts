@@ -11,7 +11,7 @@ import type { Link } from './links.ts'
 /** Options of `agent.close`. */
 export interface CloseOptions {
   /**
-   * How long running handlers and queued messages may take, in ms. By default, handlers get 10 s,
+   * How long running handlers, jobs and queued messages may take, in ms. By default, work gets 10 s,
    * and messages are sent for as long as they move.
    */
   readonly drainMs?: number | undefined

@@ -49,6 +49,8 @@ export class Reception {
   /** The environment of the parts, with a limit on incoming messages. */
   readonly #accepting: SessionEnvironment
 
+  readonly #stops = new Map<Listener, Promise<void>>()
+
   constructor(parts: ReceptionParts) {
     this.#parts = parts
     const { environment, handshakesPendingMax } = parts
@@ -77,7 +79,12 @@ export class Reception {
   /** Ends unfinished connections and stops listening. */
   async close(reason: unknown): Promise<void> {
     this.#limiter.close(reason)
-    await Promise.all(this.#listeners.map((listener) => listener.close()))
+    await this.stopListening()
+  }
+
+  stopListening(): Promise<unknown> {
+    for (const one of this.#listeners) if (!this.#stops.has(one)) this.#stops.set(one, one.close())
+    return Promise.all(this.#stops.values())
   }
 
   async #accept(stream: ByteStream): Promise<void> {

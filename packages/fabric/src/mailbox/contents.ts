@@ -4,6 +4,7 @@
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Hiding } from '../connections/hiding.ts'
+import type { Drain } from '../drain.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'
@@ -44,6 +45,9 @@ export interface MailboxParts {
   readonly isRemoved?: ((agent: AgentId) => boolean) | undefined
   /** Whether messages of a type have a handler. */
   handles(type: string): boolean
+  /** Whether the handler of a type gets no more mail, because the agent is closing. */
+  isDraining?(type: string): boolean
+  readonly drain?: Drain | undefined
   /** Gives a mail to its handler. */
   handle(given: GivenMail): void
   /** Decodes the payload with the codec of its type; undefined if it does not fit. */

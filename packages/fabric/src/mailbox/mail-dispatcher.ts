@@ -50,6 +50,7 @@ export interface MailDispatcherParts {
   readonly waiting: Set<() => void>
   /** Whether messages of a type have a handler. */
   handles(type: string): boolean
+  isDraining?(type: string): boolean
   /** The handlers that take mail of some senders only, by type. */
   readonly handlerSenders: Pick<ReadonlyMap<string, SenderFilter>, 'get'>
   readonly own: OwnMail
@@ -161,12 +162,12 @@ export class MailDispatcher {
    * priority again.
    */
   #giveOne(): boolean {
-    const { handles, handle, handlerSenders } = this.#parts
+    const { handles, isDraining, handle, handlerSenders } = this.#parts
     const priorities = this.#rest === undefined ? mailPriorities : urgentPriorities
     for (let priority = 0; priority < priorities.length; priority += 1) {
       for (const shelf of this.#shelves.values()) {
         const room = this.#handlersMax(priority) - shelf.given.size
-        if (room <= 0 || !handles(shelf.type)) continue
+        if (room <= 0 || !handles(shelf.type) || isDraining?.(shelf.type)) continue
         const wants = handlerSenders.get(shelf.type)
         const mails = shelf.take(priority, Math.min(room, handedAtOnceMax), wants)
         for (const mail of mails)

@@ -191,13 +191,13 @@ export class Mailbox {
   reader(options: ReaderOptions = {}): MailReader {
     const rules = { types: is.list, from: is.callback, attemptsMax: is.number }
     checkOptions('mail.inbox', options, rules)
-    const { store, clock, decode } = this.#parts
+    const { store, clock, decode, drain } = this.#parts
     const state = {
       mailDispatcher: () => this.#contents.mailDispatcher,
       isOver: () => this.#hasEnded(),
       traceOf: (mail: InboxMail) => this.traces.of(mail),
     }
-    return new MailReader({ store, clock, decode, ...state }, options)
+    return new MailReader({ store, clock, decode, drain, ...state }, options)
   }
 
   /**

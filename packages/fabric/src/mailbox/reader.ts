@@ -5,6 +5,7 @@
 import { type Clock, checkedPredicate, equalBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
+import type { Drain } from '../drain.ts'
 import { FabricError } from '../errors.ts'
 import {
   type MessageEnds,
@@ -61,6 +62,7 @@ export interface TakenMail<Payload = unknown> extends MessageEnds {
 
 export interface MailReaderParts {
   readonly clock: Clock
+  readonly drain?: Drain | undefined
   readonly store: MailStore
   mailDispatcher(): MailDispatcher
   /** Whether no mail will be delivered any more. */
@@ -81,12 +83,14 @@ export class MailReader extends Reader<TakenMail> {
 
 class MailSource implements ReaderSource<TakenMail> {
   readonly clock: Clock
+  readonly drain: Drain | undefined
   readonly #parts: MailReaderParts
   readonly #options: ReaderOptions
   readonly #taken = new Map<number, GivenMail>()
 
   constructor(parts: MailReaderParts, { types, from, attemptsMax }: ReaderOptions) {
     this.clock = parts.clock
+    this.drain = parts.drain
     this.#parts = parts
     this.#options = {
       types,

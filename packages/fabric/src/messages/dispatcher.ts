@@ -7,8 +7,9 @@ import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
 import type { MessageRun } from '@myelin/session/bulk'
-import type { MessageType, MessageTypes } from '@myelin/wire'
+import { isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
 import { isPieceType, withoutTextMark } from '@myelin/wire/values'
+import type { Drain } from '../drain.ts'
 import {
   FabricError,
   type FailureCode,
@@ -39,6 +40,8 @@ export interface DispatcherParts {
   readonly types: MessageTypes
   readonly log: SecurityLog
   readonly logger: Logger
+  readonly drain: Drain
+  readonly self: AgentId
   /**
    * Limits for all running handlers of one peer together: as much as one session can start. A peer
    * gets no more by opening another session while the handlers of the last one still run.
@@ -96,7 +99,7 @@ export class Dispatcher {
   constructor(parts: DispatcherParts) {
     this.#parts = parts
     this.#running = new RunningHandlers(parts.held)
-    this.#signals = new HandlerSignals(parts.clock)
+    this.#signals = new HandlerSignals(parts.clock, parts.drain.signal)
     this.#runs = new HandlerRuns(parts, this.counts, this.#running, this.#signals)
   }
 
@@ -170,6 +173,12 @@ export class Dispatcher {
     return this.#handlers.get(type) ?? this.#readers.get(type) ?? this.#lastHandler
   }
 
+  /** Whether the agent is closing, so that the program gets no more requests, streams and mail of a type. */
+  isDraining(type: string): boolean {
+    const { drain, types } = this.#parts
+    return drain.signal.aborted && !isFeatureType(types, type) && !isPieceType(type)
+  }
+
   takesStreams(type: string): boolean {
     return this.#streamHandlers.has(type)
   }
@@ -185,7 +194,11 @@ export class Dispatcher {
     )
       return
     const received = this.#read(message, from, gate)
-    if (received !== undefined) this.#deliver(message, received)
+    if (received === undefined) return
+    // Nothing would repeat a plain message, and a running step may need another program of this agent.
+    const canRefuse = message.kind === 'request' && from !== this.#parts.self
+    if (canRefuse && this.isDraining(message.type)) this.#leaveUnhandled(message)
+    else this.#deliver(message, received)
   }
 
   /** Does the same for a message about a resource that has a handler of its own. */
@@ -290,6 +303,8 @@ export class Dispatcher {
     }
     this.#running.begin()
     this.#running.hold(from, messagesOfStream, 0)
+    const drain = this.#runs.drainOf(stream.type)
+    drain?.begin()
     Promise.resolve()
       .then(() => stream.serve(() => handler(stream, from), this.#parts.clock))
       .catch((error: unknown) => {
@@ -302,12 +317,8 @@ export class Dispatcher {
       .finally(() => {
         this.#running.hold(from, -messagesOfStream, 0)
         this.#running.end()
+        drain?.end()
       })
-  }
-
-  /** Aborts the signals of all handlers, also of those that begin later. */
-  abort(reason: FabricError): void {
-    this.#signals.close(reason)
   }
 
   /** Resolves when no handler is running. */
@@ -339,6 +350,10 @@ export class Dispatcher {
       this.#runs.run(this.#lastHandler, message, received)
       return
     }
+    this.#leaveUnhandled(message)
+  }
+
+  #leaveUnhandled(message: Deliverable): void {
     this.#runs.unhandled(message, notStartedText)
     message.release()
   }
@@ -364,6 +379,7 @@ export class Dispatcher {
   #refusalOf(stream: SessionStream, from: AgentId, gate: Gate): FailureCode | undefined {
     const verdict = gate.incoming(stream.type, 0)
     if (verdict !== 'allowed') return failureOfVerdict[verdict]
+    if (this.isDraining(stream.type) && from !== this.#parts.self) return 'FABRIC_NO_HANDLER'
     if (this.#running.isBusyWith(from)) return 'FABRIC_RATE_LIMITED'
     return this.#isShed('normal', from) ? 'FABRIC_OVERLOADED' : undefined
   }

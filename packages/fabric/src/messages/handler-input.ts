@@ -11,22 +11,21 @@ import type { HandlerInput } from './message.ts'
 export class HandlerSignals {
   readonly clock: Clock
   /** Messages and mail share this one. */
-  readonly closing = new AbortController()
+  readonly closing: AbortSignal
   /** Those of the requests that are being handled. */
   readonly running = new Set<AbortController>()
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, closing: AbortSignal) {
     this.clock = clock
-  }
-
-  close(reason: Error): void {
-    this.closing.abort(reason)
-    for (const controller of this.running) controller.abort(reason)
+    this.closing = closing
+    closing.addEventListener('abort', () => {
+      for (const controller of this.running) controller.abort(closing.reason)
+    })
   }
 
   /** Whether a handler has thrown this because the agent is closing. Node.js wraps the reason. */
   isClosingError(error: unknown): boolean {
-    const { aborted, reason } = this.closing.signal
+    const { aborted, reason } = this.closing
     return aborted && (error === reason || (error as Error | undefined)?.cause === reason)
   }
 }
@@ -77,7 +76,7 @@ export class Input implements HandlerInput {
   }
 
   get signal(): AbortSignal {
-    if (this.#caller === undefined) return this.#signals.closing.signal
+    if (this.#caller === undefined) return this.#signals.closing
     this.#controller ??= this.#watch(this.#caller)
     return this.#controller.signal
   }
@@ -95,7 +94,7 @@ export class Input implements HandlerInput {
     const controller = new AbortController()
     const abort = () => controller.abort(caller.reason())
     if (caller.isCancelled) abort()
-    else if (closing.signal.aborted) controller.abort(closing.signal.reason)
+    else if (closing.aborted) controller.abort(closing.reason)
     else if (!this.#isFinished) {
       running.add(controller)
       caller.watch(abort)

@@ -6,6 +6,7 @@ import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
 import { isFeatureType } from '@myelin/wire'
+import type { Drain } from '../drain.ts'
 import { FabricError, Refusal } from '../errors.ts'
 import {
   answerFailure,
@@ -47,6 +48,7 @@ interface RunParts {
   readonly clock: Clock
   readonly types: MessageTypes
   readonly logger: Logger
+  readonly drain: Drain
 }
 
 export class HandlerRuns {
@@ -65,6 +67,11 @@ export class HandlerRuns {
     this.#counts = counts
     this.#running = running
     this.#signals = signals
+  }
+
+  /** The handlers of features end when those close, which is after the drain. */
+  drainOf(type: string): Drain | undefined {
+    return isFeatureType(this.#parts.types, type) ? undefined : this.#parts.drain
   }
 
   unhandled(message: Deliverable, text?: string): void {
@@ -112,15 +119,19 @@ export class HandlerRuns {
   #await(work: Promise<unknown>, message: Deliverable, input: Input): void {
     const { from } = input
     const { length } = message.payload
+    const drain = this.drainOf(message.type)
+    drain?.begin()
     this.#running.hold(from, 1, length)
     work.then(
       (value) => {
         this.#running.hold(from, -1, -length)
         this.#finish(message, input, value)
+        drain?.end()
       },
       (error) => {
         this.#running.hold(from, -1, -length)
         this.#settle(message, input, error)
+        drain?.end()
       },
     )
   }

@@ -3,6 +3,7 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
+import type { Drain } from '../drain.ts'
 import { FabricError } from '../errors.ts'
 import { readAttemptsMax } from '../limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
@@ -53,6 +54,7 @@ export type QueueOutcome = MessageOutcome | 'failed'
 
 export interface QueueStore<Entry> {
   readonly clock: Clock
+  readonly drain?: Drain | undefined
   /** True for dead letters. One that is refused stays, and is handed out again when its reader has closed. */
   readonly keepsRefused?: boolean
   /** Stores the attempts of an entry. It is handed out when the promise has resolved. */
@@ -156,6 +158,7 @@ export class ReadQueue<Entry extends QueueEntry> {
     const { held, refused } = holdings
     return new Reader({
       clock: this.#store.clock,
+      drain: this.#store.drain,
       claim: () => this.#claim(reading, attemptsMax, holdings),
       watch: (wake) => {
         this.#watchers.add(wake)

@@ -3,6 +3,7 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
+import type { Drain } from '../drain.ts'
 import { checkOptions, FabricError } from '../errors.ts'
 import { ignoreEnded, type MessageEnds } from './ends.ts'
 
@@ -25,6 +26,8 @@ export interface MessageReader<Item> extends AsyncIterable<Item>, Disposable {
 
 export interface ReaderSource<Item> {
   readonly clock: Clock
+  /** A closing agent waits for the body of a loop, and the loop takes no further message. */
+  readonly drain?: Drain | undefined
   /** Takes the next message. A promise may resolve with undefined, and then it is asked again. */
   claim(): Item | Promise<Item | undefined> | undefined
   /** Calls `wake` whenever there may be something to claim. */
@@ -54,6 +57,10 @@ export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
   /** Resolves with undefined if nothing arrives in time, or the reader is closed. */
   async next(options: NextOptions = {}): Promise<Item | undefined> {
     checkOptions('inbox.next', options, { signal: is.signal, timeoutMs: is.number })
+    return await this.#next(options)
+  }
+
+  async #next(options: NextOptions, drain?: Drain): Promise<Item | undefined> {
     const { signal } = options
     const source = this.#source
     const timeoutMs = options.timeoutMs ?? Number.POSITIVE_INFINITY
@@ -61,7 +68,8 @@ export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
     for (let isLate = false; ; ) {
       signal?.throwIfAborted()
       if (this.#isClosed || source.isOver()) return undefined
-      const claimed = source.claim()
+      // The loop does not end yet, or a step around it would take that for its result.
+      const claimed = drain?.signal.aborted ? undefined : source.claim()
       const item = claimed instanceof Promise ? await claimed : claimed
       if (item !== undefined) return item
       if (claimed !== undefined) continue
@@ -75,12 +83,19 @@ export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
   /** Each message is acknowledged when the loop asks for the next one. Leaving the loop closes the reader. */
   async *[Symbol.asyncIterator](): AsyncGenerator<Item, void, undefined> {
     const source = this.#source
+    const { drain } = source
+    const next = (): Promise<Item | undefined> => this.#next({}, drain)
     try {
-      for (let item = await this.next(); item !== undefined; item = await this.next()) {
-        yield item
-        if (this.#isClosed) return
-        if (source.advance === undefined) await item.ack().catch(ignoreEnded)
-        else source.advance(item)
+      for (let item = await next(); item !== undefined; item = await next()) {
+        drain?.begin()
+        try {
+          yield item
+          if (this.#isClosed) return
+          if (source.advance === undefined) await item.ack().catch(ignoreEnded)
+          else source.advance(item)
+        } finally {
+          drain?.end()
+        }
       }
     } finally {
       if (source.outlivesLoop !== true) this[Symbol.dispose]()

@@ -151,7 +151,7 @@ export interface OwnMembers extends AsyncDisposable {
   stats(): AgentStats
   /** What works, what does not, and what to do about it. */
   health(): Promise<HealthReport>
-  /** Stops listening, waits up to `drainMs` for handlers, and closes all sessions. */
+  /** Takes no more work, waits up to `drainMs` for handlers and jobs, and closes the features and sessions. */
   close(options?: CloseOptions): Promise<void>
   /** Aborts with `FABRIC_CLOSED` when the agent closes. */
   readonly closeSignal: AbortSignal

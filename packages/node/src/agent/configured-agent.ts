@@ -268,21 +268,21 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   }
 
   get closeSignal(): AbortSignal {
-    return this.fabric.closeSignal
+    return this.fabric.drain.signal
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  /** Features use everything else, so they close first. */
+  /** Handlers and steps use features, and features use everything else, so they end in that order. */
   async #close(): Promise<void> {
     await using _rest = this.#opened
     this.#state.onClosing()
-    this.fabric.isCloseLimited = this.#closeOptions?.drainMs !== undefined
-    this.fabric.closeLimitMs = this.#closeOptions?.drainMs ?? 0
-    this.fabric.abortHandlers()
-    await this.features.close(this.#closeOptions?.drainMs ?? drainMsByDefault)
+    const drainMs = this.#closeOptions?.drainMs
+    this.fabric.isCloseLimited = drainMs !== undefined
+    await this.fabric.drain.run(drainMs)
+    await this.features.close(drainMs ?? drainMsByDefault)
   }
 
   #nameSearch(): NameSearch {

@@ -77,6 +77,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       agent: own,
       logger,
       extensions,
+      drain: (agent as unknown as AgentCore).fabric.drain,
       readWaiting: directReadOf(stream),
       onGreeted: () => isShared && local.programs.noteSharing(),
       onClosed,

@@ -28,6 +28,6 @@ export function programsOf(agent: NodeAgent): AgentPrograms {
   const program = programs.add()
   const [sender, listener] = [membersOf(agent, program), membersOf(agent, programs.add())]
   commandPrograms.set(agent, { program, sender, listener })
-  agent.closeSignal.addEventListener('abort', () => void program.close())
+  fabric.closeSignal.addEventListener('abort', () => void program.close())
   return made
 }

@@ -113,7 +113,7 @@ test('mail whose handler stops because the agent closes has not failed', async (
   await caller.send(worker.id, 'json', 1, { receipt: 'stored' })
   await began.promise
   // This is the first step of closing, while mail is still handled.
-  Reflect.get(worker, 'fabric').abortHandlers()
+  await Reflect.get(worker, 'fabric').drain.run(undefined)
   await caller.sessions.ping(worker.id)
   assert.deepEqual(worker.mail.box.deadLetters(), [])
 })

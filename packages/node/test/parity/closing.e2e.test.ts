@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { type CommonAgent, createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { bothWays, codeOf } from './both-ways.ts'
 
@@ -106,7 +108,7 @@ bothWays(
     await Promise.all([agent.close(), locking])
     return events
   },
-  [['printed', true], 'taken'],
+  [['printed', false], 'taken'],
 )
 
 bothWays(
@@ -118,4 +120,157 @@ bothWays(
     return await submitted
   },
   'ok',
+)
+
+/** Begins work, closes the agent in the middle of it, and returns what the work has got done. */
+async function closeDuring(
+  agent: CommonAgent,
+  begin: (work: () => Promise<void>) => Promise<unknown>,
+): Promise<unknown[]> {
+  const orders = await agent.vault.open('orders')
+  const events: unknown[] = []
+  await begin(async () => {
+    events.push('began')
+    await eventually(() => agent.closeSignal.aborted)
+    await sleep(200)
+    events.push(await codeOf(() => orders.set('order', 'paid')))
+  })
+  await eventually(() => events.length > 0)
+  await agent.close()
+  return events
+}
+
+const finished = ['began', 'ok']
+
+bothWays(
+  'close lets a handler of mail write to a vault, and gives it no further mail',
+  ({ agent, peer }) =>
+    closeDuring(agent, async (work) => {
+      await agent.handle('json', async () => {
+        const working = work()
+        await eventually(() => agent.closeSignal.aborted)
+        await peer.mail.send('office', 'json', 2, { receipt: 'stored' })
+        await working
+      }).ready
+      await peer.mail.send('office', 'json', 1)
+    }),
+  finished,
+)
+
+bothWays(
+  'close lets a running step end, and the job is done',
+  async ({ agent, peer }) => {
+    let job: { result(): Promise<unknown> } | undefined
+    const events = await closeDuring(agent, async (work) => {
+      await agent.jobs.work('order', (running) => running.step('pay', work)).ready
+      job = await peer.jobs.submit('order', 1)
+    })
+    return [events, await codeOf(() => job?.result())]
+  },
+  [finished, 'ok'],
+)
+
+bothWays(
+  'close lets a loop finish its mail, and gives it no further one',
+  async ({ agent, owner, peer }) => {
+    const events = await closeDuring(agent, async (work) => {
+      for (const order of [1, 2])
+        await peer.mail.send('office', 'json', order, { receipt: 'stored' })
+      void (async () => {
+        for await (const _ of agent.mail.inbox()) await work()
+      })()
+    })
+    await owner.close()
+    await using again = await createAgent({ home: owner.configuration.home })
+    return [events, (await again.mail.inbox().next())?.payload]
+  },
+  [finished, 2],
+)
+
+bothWays(
+  'close lets a loop finish its message of a group',
+  ({ agent, peer }) =>
+    closeDuring(agent, async (work) => {
+      const group = await agent.groups.create('team')
+      await group.invite(peer.id)
+      await eventually(async () => (await peer.groups.invitations()).length > 0)
+      const joined = await peer.groups.join('team', { from: agent.id })
+      await joined.send('text', Uint8Array.of(1))
+      void (async () => {
+        for await (const _ of group.inbox()) await work()
+      })()
+    }),
+  finished,
+)
+
+bothWays(
+  'close lets a loop finish its message of a retained topic',
+  ({ agent, peer }) =>
+    closeDuring(agent, async (work) => {
+      await peer.topics.retain('orders')
+      await peer.topics.publish('orders', Uint8Array.of(1))
+      const inbox = await agent.topics.inbox('orders', { from: peer.id })
+      void (async () => {
+        for await (const _ of inbox) await work()
+      })()
+    }),
+  finished,
+)
+
+bothWays(
+  'a closing agent answers the request that it has begun, and refuses the next',
+  async ({ agent, peer }) => {
+    let [first, second]: (Promise<string> | undefined)[] = []
+    const ask = () => codeOf(() => peer.request('office', 'json', 1))
+    const events = await closeDuring(agent, async (work) => {
+      await agent.handle('json', work).ready
+      first = ask()
+      agent.closeSignal.addEventListener('abort', () => (second = sleep(50).then(ask)))
+    })
+    return [events, await first, await second]
+  },
+  [finished, 'ok', 'FABRIC_NO_HANDLER'],
+)
+
+bothWays(
+  'close with drainMs 0 waits for no step',
+  async ({ agent }) => {
+    const began = Promise.withResolvers<AbortSignal>()
+    await agent.jobs.work('order', (job) =>
+      job.step('pay', async () => {
+        began.resolve(job.signal)
+        await once(job.signal, 'abort')
+      }),
+    ).ready
+    await agent.jobs.submit('order', 1)
+    const signal = await began.promise
+    await agent.close({ drainMs: 0 })
+    await eventually(() => signal.aborted)
+    return signal.reason.code
+  },
+  'JOB_CLOSED',
+)
+
+bothWays(
+  'an agent that stops waits for the steps and loops of its programs',
+  async ({ agent, owner, peer }) => {
+    const orders = await agent.vault.open('orders')
+    const events: unknown[] = []
+    const work = async (pauseMs: number) => {
+      events.push('began')
+      await eventually(() => owner.closeSignal.aborted)
+      await sleep(pauseMs)
+      events.push(await codeOf(() => orders.set('order', 'paid')))
+    }
+    await agent.jobs.work('order', (job) => job.step('pay', () => work(200))).ready
+    await agent.jobs.submit('order', 1)
+    await peer.mail.send('office', 'json', 1, { receipt: 'stored' })
+    void (async () => {
+      for await (const _ of agent.mail.inbox()) await work(600)
+    })()
+    await eventually(() => events.length === 2)
+    await owner.close()
+    return events
+  },
+  ['began', 'began', 'ok', 'ok'],
 )

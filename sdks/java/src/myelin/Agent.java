@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -306,9 +307,18 @@ public final class Agent implements AutoCloseable {
         return new Topics(links);
     }
 
-    /** Ends the connection, and an agent that this program has started. */
+    /**
+     * Takes no more work, and gives running handlers and jobs ten seconds. Then it ends the connection, and an agent
+     * that this program has started.
+     */
     @Override
     public void close() {
+        close(Drain.DEFAULT);
+    }
+
+    /** Like {@link #close()} with another limit. With zero, it waits for no handler. */
+    public void close(Duration limit) {
+        links.drain.run(limit);
         links.close(MyelinException.closed("the connection is closed"));
         awaitExit();
     }

@@ -3,11 +3,14 @@ package myelin;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Takes jobs from a queue. Its threads do not keep the program alive, so wait for {@link #whenClosed}. */
 public final class JobWorker implements AutoCloseable {
     /** How long this process may be frozen before its jobs go to other workers. */
     static final int LEASE_MS_DEFAULT = 30_000;
+    /** The time that the agent gets after a drain, to pass on the last results. */
+    private static final int REPORTS_MS_MAX = 3000;
 
     private final Reconnector links;
     private final Map<String, Object> parameters;
@@ -53,7 +56,7 @@ public final class JobWorker implements AutoCloseable {
     public CompletableFuture<Void> drain(Duration limit) {
         WorkerSession last = lastSession();
         CompletableFuture<?> drained = links.isOn() && last.isOver() ? CompletableFuture.completedFuture(null) : last.drain(limit);
-        return drained.whenComplete((none, error) -> close()).thenApply(none -> null);
+        return drained.whenComplete((none, error) -> abort()).thenApply(none -> null);
     }
 
     /** Completes when no more jobs arrive. It fails unless this program has closed the worker. */
@@ -61,9 +64,22 @@ public final class JobWorker implements AutoCloseable {
         return closed.copy();
     }
 
-    /** Aborts the running jobs, which go to other workers. */
+    /** Drains the worker for ten seconds. Jobs that still run are aborted, and go to other workers. */
     @Override
     public void close() {
+        closeWithin(Drain.DEFAULT).join();
+    }
+
+    /** Never fails. The drain does if the worker or the agent has closed already. */
+    CompletableFuture<Void> closeWithin(Duration limit) {
+        return drain(limit).orTimeout(limit.toMillis() + REPORTS_MS_MAX, TimeUnit.MILLISECONDS).handle((none, error) -> {
+            abort();
+            return null;
+        });
+    }
+
+    private void abort() {
+        links.drain.workers.remove(this);
         WorkerSession last = lastSession();
         last.close();
         if (links.isOn()) last.ended.whenComplete((none, error) -> closed.complete(null));
@@ -78,6 +94,7 @@ public final class JobWorker implements AutoCloseable {
             next.close();
             return this;
         }
+        links.drain.workers.add(this);
         session = next.start((Number) parameters.get("leaseMs"));
         if (links.isOn()) return this;
         next.ended.whenComplete((none, error) -> {

@@ -9,6 +9,7 @@ final class Messages implements Link.Entry {
     private static final int REQUESTS_MAX = 16;
 
     private final Link link;
+    private final Drain drain;
     /** One of the two is null. */
     private final Handler handler;
     private final StreamedHandler streamed;
@@ -20,7 +21,7 @@ final class Messages implements Link.Entry {
     private final boolean countsAttempts;
     private int handledBytes;
 
-    private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, boolean isRestored,
+    private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, Reconnector links,
             boolean countsAttempts, Consumer<MyelinException> inboxEnded) {
         this.countsAttempts = countsAttempts;
         this.inboxEnded = inboxEnded;
@@ -29,25 +30,39 @@ final class Messages implements Link.Entry {
         this.handler = handler;
         this.messages = messages;
         this.requests = new Lane(link.executor, REQUESTS_MAX);
-        this.isRestored = isRestored;
+        this.isRestored = links.isOn();
+        this.drain = links.drain;
     }
 
     /** Makes the entry of a listener for each link. Its messages keep their order across them. */
     static Function<Link, Link.Entry> of(Reconnector links, Handler handler, StreamedHandler streamed) {
         Lane messages = new Lane(links.executor, 1);
-        return link -> new Messages(link, handler, streamed, messages, links.isOn(), false, null);
+        return link -> new Messages(link, handler, streamed, messages, links, false, null);
     }
 
     /** The same for an inbox, whose messages can be released. */
     static Function<Link, Link.Entry> ofInbox(Reconnector links, Handler handler, boolean countsAttempts, Consumer<MyelinException> ended) {
         Lane messages = new Lane(links.executor, 1);
-        return link -> new Messages(link, handler, null, messages, links.isOn(), countsAttempts, ended);
+        return link -> new Messages(link, handler, null, messages, links, countsAttempts, ended);
     }
 
     @Override
     public void take(Frame frame) {
+        boolean isRequest = frame.op() == Frame.REQUEST;
+        if (!drain.admit()) {
+            MyelinException closing = new MyelinException("FABRIC_NO_HANDLER", "the program is closing", "recoverable");
+            if (isRequest) link.send(new Frame(Frame.FAIL, 0, frame.number(), 0, "", "", "", MyelinException.encode(closing)));
+            return;
+        }
         Question question = new Question(link, frame);
-        (frame.op() == Frame.REQUEST ? requests : messages).add(() -> run(frame, question));
+        (isRequest ? requests : messages).add(() -> {
+            try {
+                // What has not begun is delivered again, unless it is a plain message.
+                if (isRequest || frame.number() == 0 || !drain.hasBegun()) run(frame, question);
+            } finally {
+                drain.release();
+            }
+        });
     }
 
     @Override

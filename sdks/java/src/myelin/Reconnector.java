@@ -37,6 +37,7 @@ final class Reconnector {
     private static final Logger LOG = Logger.getLogger("myelin");
 
     final ExecutorService executor;
+    final Drain drain = new Drain();
     /** Completes with the reason when the program closes the agent. */
     private final CompletableFuture<MyelinException> closed = new CompletableFuture<>();
     /** Null if the first link is the only one. */

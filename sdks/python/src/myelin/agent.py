@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import json
 import os
 from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
@@ -13,7 +15,9 @@ from . import _frames as f
 from . import payloads
 from ._calls import call, given, needing
 from ._contract_messages import NO_VALUE, name_of, outgoing, parse_answer, parse_answers
+from ._drain import drain_handlers, has_running_handlers
 from ._held_mail import warn_of_held_mail
+from ._job_values import span
 from ._launch import start_words
 from ._life import Life
 from ._link import Link
@@ -28,6 +32,7 @@ from .claims import Claims
 from .clusters import Cluster
 from .contracts import Contract, Input, Output
 from .dead_letters import DeadLetters
+from .errors import MyelinError
 from .groups import Groups
 from .handling import Handling
 from .jobs import Jobs
@@ -38,6 +43,7 @@ from .records import BroadcastOutcome, Health, MailReceipt, Peer
 from .topics import Topics
 from .trust import Trust
 from .vaults import Vaults
+from .workers import DRAIN_SECONDS
 
 Priority = Literal["low", "normal", "high", "critical"]
 Receipt = Literal["none", "sent", "stored", "delivered", "read"]
@@ -153,8 +159,24 @@ class Agent:
         if the agent has neither a home nor a socket, since it would be another one."""
         await self._life.serve()
 
-    async def close(self) -> None:
-        """Sends what is left. A private agent then ends, as soon as no other program shares it."""
+    async def close(self, drain: float = DRAIN_SECONDS) -> None:
+        """Takes no more work, gives running handlers and jobs ``drain`` seconds, and sends what is left.
+        A private agent then ends, as soon as no other program shares it."""
+        span(drain)
+        try:
+            await self._drain(drain)
+        finally:
+            await self._end()
+
+    async def _drain(self, seconds: float, awaits_handlers: bool = True) -> None:
+        async def handlers(caller: asyncio.Task[object] | None) -> None:
+            with contextlib.suppress(MyelinError):
+                if self.jobs._here() or has_running_handlers(self.link):
+                    await drain_handlers(self.link, seconds if awaits_handlers else 0, caller)
+
+        await asyncio.gather(handlers(asyncio.current_task()), self.jobs.drain(seconds))
+
+    async def _end(self) -> None:
         self.jobs._stop()
         await self._life.close()
         await self.jobs._settle()

@@ -314,7 +314,7 @@ class Jobs:
         if asked.done():
             if running := sum(session.running for session in self._sessions):
                 log.warning("waiting up to %g s for running jobs (%d); Ctrl-C aborts them", drain, running)
-            await self.drain(drain)
+            await self._agent._drain(drain)
 
     def _stop(self) -> None:
         """Closes the workers at once. The agent takes one that ends with its connection for lost."""

@@ -15,7 +15,6 @@ from __future__ import annotations
 import atexit
 import contextlib
 import inspect
-import logging
 import threading
 import weakref
 from collections.abc import Callable, Generator, Iterator
@@ -25,9 +24,8 @@ from typing import Any, Generic, TypeVar
 
 from . import _fork, channels, messages, topics
 from . import agent as asynchronous
-from ._child import until
 from ._contract_messages import NO_VALUE
-from ._link import Link
+from ._job_values import span
 from ._loop import NotRunning
 from ._sync_core import DeadLetters, Trust
 from ._sync_jobs import Job as Job
@@ -40,16 +38,14 @@ from ._sync_streams import Stream as Stream
 from ._twin import Bridge, Twin, blocking, declare
 from .channels import Handler, Item, TypedHandler
 from .contracts import Contract, Input, Output
-from .errors import AgentGone, MyelinError
-from .handling import Handling
+from .errors import AgentGone
 from .messages import Message, Publication
-
-log = logging.getLogger("myelin")
+from .workers import DRAIN_SECONDS
 
 Function = TypeVar("Function", bound=Callable[..., Any])
 
-# How long ``close`` waits for the handlers of messages that have arrived already.
-_HANDLERS_SECONDS = 5
+# How long a program that exits waits for its agent to take what is queued.
+_SETTLE_SECONDS = 5
 
 
 class Mail(messages.Mail):
@@ -162,24 +158,23 @@ class Agent(Twin[asynchronous.Agent]):
         with contextlib.suppress(NotRunning):
             self._bridge.run(self._inner.serve_forever())
 
-    def close(self) -> None:
-        """Lets the handlers of messages that have arrived finish, for a few seconds, and closes the agent."""
+    def close(self, drain: float = DRAIN_SECONDS) -> None:
+        """Takes no more work, gives running handlers and jobs ``drain`` seconds, and closes the agent."""
+        span(drain)
         if not self._bridge.is_running:
             return
         try:
             with contextlib.suppress(NotRunning):
-                self._bridge.run(self._close(_is_in_handler()))
+                self._bridge.run(self._close(drain, _is_in_handler()))
         finally:
             with self._turn:
                 self._bridge.stop()
 
-    async def _close(self, is_in_handler: bool) -> None:
+    async def _close(self, drain: float, is_in_handler: bool) -> None:
         try:
-            if not is_in_handler:
-                with contextlib.suppress(AgentGone):
-                    await _finish_messages(self._inner.link)
+            await self._inner._drain(drain, awaits_handlers=not is_in_handler)
         finally:
-            await self._inner.close()
+            await self._inner._end()
 
     def __enter__(self) -> Agent:
         return self.start()
@@ -276,21 +271,7 @@ def _hand_over_posts() -> None:
 
     for agent in list(_agents):
         with contextlib.suppress(AgentGone, FutureTimeout):
-            agent._bridge.submit(settle(agent)).result(_HANDLERS_SECONDS)
-
-
-async def _finish_messages(link: Link) -> None:
-    """Nobody sends again the messages that wait for a thread here, so their handlers get some time."""
-
-    def unhandled() -> list[Message]:
-        handlings = (channel for channel in link.channels if isinstance(channel, Handling))
-        return [message for one in handlings for message in one.running.values() if not message.is_request]
-
-    arrived = set(unhandled())
-    for message in arrived:
-        message.signal.set(MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable"))
-    if not await until(lambda: arrived.isdisjoint(unhandled()), _HANDLERS_SECONDS):
-        log.warning("the agent closes, and %d messages have not been handled", len(unhandled()))
+            agent._bridge.submit(settle(agent)).result(_SETTLE_SECONDS)
 
 
 def _is_in_handler() -> bool:

@@ -290,6 +290,7 @@ fn obey(message: &Message, signal: &Signal, shared: &Shared) -> Result<Vec<u8>, 
         }
         b"wait" => shared.await_cancellation(signal)?,
         b"deadline" if signal.deadline().is_some_and(is_soon) => return Ok(payload("soon")),
+        b"slow" => std::thread::sleep(Duration::from_secs(1)),
         b"hold" => drop(
             shared
                 .released

@@ -30,6 +30,7 @@ export class AttachedWorker {
   #kept: KeptRuns | undefined
   /** Undefined while the agent is away. */
   #tell: ((method: 'job-beat' | 'job-drain', params?: object) => Promise<unknown>) | undefined
+  readonly #draining: Disposable
   #isClosing = false
 
   constructor(door: ProgramDoor<JobMethods>, terms: WorkTerms) {
@@ -48,6 +49,7 @@ export class AttachedWorker {
       return { ended: this.#serve(methods, news, signal) }
     })
     this.ready = this.#channel.ready
+    this.#draining = door.drain.addWorker((drainMs) => this.close(drainMs))
   }
 
   async close(drainMs: number | undefined): Promise<void> {
@@ -55,6 +57,7 @@ export class AttachedWorker {
     this.#kept?.close()
     await this.#tell?.('job-drain', { drainMs })
     this.#channel[Symbol.dispose]()
+    this.#draining[Symbol.dispose]()
   }
 
   async #serve(

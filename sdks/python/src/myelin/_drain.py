@@ -1,0 +1,38 @@
+"""The first phase of closing: the program takes no more messages, and its running handlers end."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+
+from ._child import until
+from ._link import Link
+from ._requests import Asked
+from .errors import MyelinError
+from .handling import Handling
+
+log: logging.Logger = logging.getLogger("myelin")
+
+
+def has_running_handlers(link: Link) -> bool:
+    return any(isinstance(one, Handling) and one.running for one in link.channels)
+
+
+async def drain_handlers(link: Link, seconds: float, caller: asyncio.Task[object] | None) -> None:
+    """Sets the signals of the handlers, and waits for all but ``caller``, which is closing the agent."""
+    channels = list(link.channels)
+    handlings = [one for one in channels if isinstance(one, Handling)]
+    closing = MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable")
+    for handling in handlings:
+        link.close_channel(handling.id)
+        for message in handling.running.values():
+            message.signal.set(closing)
+    for request in channels:
+        if isinstance(request, Asked):
+            request.ended(closing)
+
+    def running() -> int:
+        return sum(work is not caller for one in handlings for work in one.running)
+
+    if not await until(lambda: running() == 0, seconds) and seconds > 0:
+        log.warning("the agent closes, and %d messages have not been handled", running())
