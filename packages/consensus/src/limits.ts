@@ -145,3 +145,6 @@ export const revisionsSkipped = 2 ** 36
 
 /** More entries than a cluster makes in a ms. Times the clock, it is a safe integer until the year 2255. */
 export const revisionsPerMs = 1000
+
+/** The highest fence to which a restore can raise a cluster. It is half of the safe integers. */
+export const fenceFloorMax: number = 2 ** 52

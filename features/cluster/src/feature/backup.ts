@@ -5,7 +5,13 @@ import { writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { systemClock } from '@myelin/base/system'
 import { nodesOf, recoveredReplica, replayedStore } from '@myelin/consensus'
-import { ReplicaFiles, readBatchFile, readKind, restoreReplica } from '@myelin/engines/replicas'
+import {
+  keepKind,
+  ReplicaFiles,
+  readBatchFile,
+  readKind,
+  restoreReplica,
+} from '@myelin/engines/replicas'
 import type { Restoring } from '@myelin/feature'
 import { LeftClusters, leftClusterOf } from './left-clusters.ts'
 import { clusterFolder } from './names.ts'
@@ -44,11 +50,14 @@ export async function restoreCluster({
   if (!existsSync(path)) return []
   const kind = await readKind(path)
   if (kind?.at !== undefined) return []
-  const lost = 'What it decided after the backup is lost, and fences of locks are used again.'
-  if (isWholeCluster)
+  const skipFences = async (): Promise<void> =>
+    kind && (await keepKind(path, { ...kind, restoredMs: systemClock.wallMs() }))
+  if (isWholeCluster) {
+    await skipFences()
     return [
-      `The agent counts in its cluster at once; restore all other members, too, and start the one with the latest backup first. ${lost}`,
+      'The agent counts in its cluster at once; restore all other members, too, and start the one with the latest backup first. What it decided after the backup is lost; fences leap ahead.',
     ]
+  }
   if (kind?.tolerates === 'lies') {
     await new LeftClusters(folder).add(leftClusterOf(kind))
     const kept = await setAside(clusterFolder)
@@ -67,6 +76,8 @@ export async function restoreCluster({
     return [
       'The agent does not count in its cluster until it has caught up with a majority of the other members; start them, and check "myelin cluster status". If they are lost, too, restore all with --whole-cluster.',
     ]
+  // The other voter may be restored, too.
+  await skipFences()
   return [
     `The cluster had at most two voters, so the agent counts at once. If it has more by now, remove the agent there and run "myelin cluster leave --force" here before you start it.`,
   ]

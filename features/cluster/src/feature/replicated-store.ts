@@ -158,6 +158,7 @@ export async function openReplicatedStore(
     replica,
     isLeader,
     versions,
+    restoredMs: kind.restoredMs,
     clock,
     logger,
   })

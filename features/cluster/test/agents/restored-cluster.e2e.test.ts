@@ -108,6 +108,34 @@ test('a cluster comes back whose members are all restored', async (t) => {
   assert.deepEqual((await at('ann').cluster.get('key'))?.value, before)
 })
 
+for (const [names, tolerates] of [
+  [['ann', 'ben'], 'crashes'],
+  [['ann', 'ben', 'cem'], 'crashes'],
+  [['ann', 'ben', 'cem', 'dan'], 'lies'],
+] as const)
+  test(`fences keep rising when all ${names.length} members are restored`, async (t) => {
+    const { at, start, stop, restore } = await clusterOf(t, [...names], tolerates)
+    const fences: number[] = []
+    const lockAtEach = async () => {
+      for (const name of names) {
+        await using lock = await at(name).cluster.lock('printer')
+        await at(name).cluster.put('key', after, { lock })
+        fences.push(lock.fence)
+      }
+    }
+    await lockAtEach()
+    await stop(...names)
+    for (const name of names) await restore(name, names.length > 2)
+    await lockAtEach()
+    await stop(...names)
+    await Promise.all(names.map(start))
+    await lockAtEach()
+    assert.deepEqual(
+      fences,
+      [...new Set(fences)].sort((a, b) => a - b),
+    )
+  })
+
 test('a restored member of a cluster that tolerates lies stays out', async (t) => {
   const { root, at, stop, restore } = await clusterOf(t, ['ann', 'ben', 'cem', 'dan'], 'lies')
   await stop('dan')

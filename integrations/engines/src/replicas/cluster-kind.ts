@@ -30,6 +30,8 @@ export interface ClusterKind {
   readonly replaces?: { readonly lineage: string; readonly members: readonly string[] }
   /** The member that has recovered this cluster as a new one. */
   readonly supersededBy?: string
+  /** When this member was restored, unless it has to catch up with others first. Fences skip ahead by it. */
+  readonly restoredMs?: number
   /** What the store at `at` says that it is. */
   readonly storeId?: string
   /** The address of a store that others run. It may contain a password. */

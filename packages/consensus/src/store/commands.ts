@@ -80,6 +80,8 @@ export type StoreCommand = {
       readonly over?: readonly number[]
       /** Sets the time back to `nowMs` if it is so late that it has stopped. */
       readonly isReset?: boolean
+      /** Later fences are above this one. A cluster that went back to its backups has forgotten its last ones. */
+      readonly fenceFloor?: number
     }
 )
 

@@ -9,7 +9,7 @@
 // of grants (grant-lists.ts), in the same way. The fourth adds writes that require a lock
 // (fenced-writes.ts), when all members know it.
 
-import { decisionsKept, lostTermMs, termMsMax } from '../limits.ts'
+import { decisionsKept, fenceFloorMax, lostTermMs, termMsMax } from '../limits.ts'
 import type { CommandOrigin, StateMachine } from '../replica/ports.ts'
 import { authorsVersion, clashMark, isForged, isPermitted, memberOfOwner } from './authorship.ts'
 import { decodeCommand, encodeResult, type StoreCommand, type StoreResult } from './commands.ts'
@@ -37,11 +37,12 @@ export type StoreEvent =
 type Of<Op extends StoreCommand['op']> = Extract<StoreCommand, { readonly op: Op }>
 
 const grantsVersion = 3
+const fenceFloorVersion = 5
 const refused: StoreResult = { isDone: false, revision: 0 }
 
 export class CoordinationStore implements StateMachine {
   /** The latest version of the rules. */
-  readonly version = 4
+  readonly version = 5
   readonly #watch: (event: StoreEvent) => void
   readonly #reader: ValueReader | undefined
   #state = emptyState()
@@ -101,6 +102,10 @@ export class CoordinationStore implements StateMachine {
     return this.#state.nowMs
   }
 
+  get fenceFloor(): number {
+    return this.#state.fenceFloor
+  }
+
   /** When the next lock or vote ends, in ms. Undefined if there is none. */
   get nextEndMs(): number | undefined {
     let next: number | undefined
@@ -139,6 +144,8 @@ export class CoordinationStore implements StateMachine {
     const isReset = origin === undefined && command.op === 'time' && command.isReset === true
     if (isReset && isSoundTime(command.nowMs) && !isSoundTime(this.nowMs))
       this.#resetTime(command.nowMs)
+    if (command.op === 'time' && (origin?.version ?? fenceFloorVersion) >= fenceFloorVersion)
+      this.#raiseFences(command.fenceFloor)
     const { terms } = this.#state
     const result =
       terms === undefined || origin === undefined
@@ -152,9 +159,9 @@ export class CoordinationStore implements StateMachine {
 
   /** A store of its own with the time and the locks of this one. */
   copyOfLocks(): CoordinationStore {
-    const { nowMs, isTimeReset, locks } = this.#state
+    const { nowMs, isTimeReset, locks, fenceFloor } = this.#state
     const copy = new CoordinationStore()
-    copy.#state = { ...copy.#state, nowMs, isTimeReset, locks: new Map(locks) }
+    copy.#state = { ...copy.#state, nowMs, isTimeReset, fenceFloor, locks: new Map(locks) }
     return copy
   }
 
@@ -339,11 +346,19 @@ export class CoordinationStore implements StateMachine {
     return { isDone: true, revision: index }
   }
 
+  /** The bound leaves room for further fences, whatever a faulty replica asks for. */
+  #raiseFences(floor: number | undefined): void {
+    if (floor === undefined || !Number.isInteger(floor) || floor > fenceFloorMax) return
+    this.#state.fenceFloor = Math.max(this.#state.fenceFloor, floor)
+  }
+
   #takeLock({ key, owner, ttlMs }: Of<'lock'>, index: number, fromMs: number): StoreResult {
     const held = this.lock(key)
     if (held !== undefined && held.owner !== owner)
       return { isDone: false, revision: held.fence, owner: held.owner }
-    const fence = held?.fence ?? index
+    const { fenceFloor } = this.#state
+    const fence = held?.fence ?? Math.max(index, fenceFloor + 1)
+    if (fenceFloor > 0) this.#state.fenceFloor = Math.max(fenceFloor, fence)
     this.#state.locks.set(key, { owner, fence, untilMs: fromMs + ttlMs })
     if (held === undefined) this.#events.push({ kind: 'lock', key })
     return { isDone: true, revision: fence, owner }

@@ -36,7 +36,7 @@ export interface Recovering {
  */
 export function recoveredReplica({ id, store, last, wallMs }: Recovering): SavedReplica {
   const state = decodeState(store.snapshot()) ?? emptyState()
-  let highest = last
+  let highest = Math.max(last, state.fenceFloor)
   for (const { revision } of state.values.values()) highest = Math.max(highest, revision)
   for (const [key, lock] of state.locks) {
     highest = Math.max(highest, lock.fence)

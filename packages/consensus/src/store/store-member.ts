@@ -4,7 +4,7 @@
 
 import { type Clock, type Logger, sleep } from '@myelin/base'
 import { ConsensusError } from '../errors.ts'
-import { endsReportedMax, termMsMax } from '../limits.ts'
+import { endsReportedMax, revisionsPerMs, termMsMax } from '../limits.ts'
 import type { PbftStatus } from '../pbft/replica.ts'
 import type { NodeId } from '../raft/membership.ts'
 import { authorsVersion } from './authorship.ts'
@@ -32,6 +32,8 @@ export interface StoreMemberParts {
   isLeader(): boolean
   /** Undefined for Raft. */
   readonly versions: (() => Pick<PbftStatus, 'version' | 'isVersionPending'>) | undefined
+  /** When the whole cluster was restored from its backups, as Unix time in ms. */
+  readonly restoredMs?: number | undefined
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -65,6 +67,7 @@ export class StoreMember implements Disposable {
     }
     const hasTerm = request.op === 'lock' || request.op === 'propose'
     if (hasTerm) await this.prepare()
+    if (request.op === 'lock' && this.#repeatsFences) await this.#skipFences()
     if (!machine.store.checksAuthors) {
       // Others may have begun its time, of which this member has not heard yet.
       if (!machine.isKnown) await replica.read()
@@ -95,6 +98,33 @@ export class StoreMember implements Disposable {
 
   [Symbol.dispose](): void {
     this.#closing.abort()
+  }
+
+  /** Above all that the cluster can have given out before its restore. */
+  get #fenceFloor(): number {
+    return Math.floor(this.#parts.restoredMs ?? 0) * revisionsPerMs
+  }
+
+  get #repeatsFences(): boolean {
+    return this.#parts.machine.store.fenceFloor < this.#fenceFloor
+  }
+
+  /** PBFT follows only when enough members have shown their version. */
+  async #skipFences(): Promise<void> {
+    const { clock, replica } = this.#parts
+    const endMs = clock.monotonicMs() + changeOverMs
+    await replica.read()
+    while (this.#repeatsFences) {
+      await this.#send({ ...time, fenceFloor: this.#fenceFloor })
+      await replica.read()
+      if (!this.#repeatsFences) return
+      if (clock.monotonicMs() > endMs) {
+        const message =
+          'the restored cluster would use fences again; start more of its members with this version'
+        throw new ConsensusError('CONSENSUS_REFUSED', message, { kind: 'recoverable' })
+      }
+      await sleep(clock, slackMs, this.#closing.signal)
+    }
   }
 
   async #changeOver(versions: NonNullable<StoreMemberParts['versions']>): Promise<void> {
@@ -128,7 +158,8 @@ export class StoreMember implements Disposable {
     for (;;) {
       await sleep(clock, slackMs, signal).catch(() => {})
       if (signal.aborted) return
-      // Without a quorum, it is tried again.
+      // Without a quorum, it is tried again. A member that joins later knows of no restore.
+      if (this.#repeatsFences) await this.#skipFences().catch(() => {})
       await (machine.store.checksAuthors ? this.#reportEnds() : this.#tellTime()).catch(() => {})
     }
   }

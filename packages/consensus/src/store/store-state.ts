@@ -41,6 +41,8 @@ export interface StoreState {
   terms: Terms | undefined
   /** Its time was beyond the latest once, and such times are ignored since. */
   isTimeReset: boolean
+  /** The next fence is above it. It is 0, and fences are indexes of the log, until a restore raises it. */
+  fenceFloor: number
   /** Malformed rows of an earlier snapshot, which nothing reads. */
   readonly aside: unknown[]
 }
@@ -67,6 +69,7 @@ const savedState = openRecord({
   locks: list,
   decisions: list,
   aside: optional(list),
+  fenceFloor: optional(number),
   grants: optional(savedGrants),
   terms: optional(openRecord({ terms: listOf(term), times: listOf(list) })),
 })
@@ -87,7 +90,7 @@ const rowChecks = {
 export function emptyState(): StoreState {
   const rows = { values: new ValueTable<StoredValue>(), locks: new Map(), decisions: new Map() }
   const later = { grants: new GrantLists(), terms: undefined, isTimeReset: false, aside: [] }
-  return { nowMs: 0, ...rows, valuesBytes: 0, ...later }
+  return { nowMs: 0, ...rows, valuesBytes: 0, fenceFloor: 0, ...later }
 }
 
 export function encodeState(state: StoreState): Uint8Array {
@@ -120,7 +123,7 @@ export function decodeState(snapshot: Uint8Array): StoreState | undefined {
 }
 
 function encodeWithoutValues(state: StoreState): Uint8Array {
-  const { nowMs, locks, decisions, terms, isTimeReset, aside, grants } = state
+  const { nowMs, locks, decisions, terms, isTimeReset, aside, grants, fenceFloor } = state
   return encodeMsgpack({
     nowMs,
     values: [],
@@ -130,6 +133,7 @@ function encodeWithoutValues(state: StoreState): Uint8Array {
     ...(isTimeReset && { isTimeReset }),
     ...(aside.length > 0 && { aside }),
     ...(!grants.isEmpty && { grants: grants.saved }),
+    ...(fenceFloor > 0 && { fenceFloor }),
   })
 }
 
@@ -172,6 +176,7 @@ function decodeWhole(snapshot: Uint8Array, values: StoreState['values']): StoreS
   for (const [key, row] of values) valuesBytes += bytesOfValue(key, row)
   return {
     nowMs: number.accepts(saved.nowMs) ? saved.nowMs : Number.POSITIVE_INFINITY,
+    fenceFloor: (saved.fenceFloor ?? 0) as number,
     values,
     valuesBytes,
     locks: read<StoredLock>('locks'),
