@@ -12,6 +12,7 @@ import { isProcessRunning } from '@myelin/base/system'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { until } from '@myelin/fixtures/duties/machine'
 import { puppetCommand } from '@myelin/fixtures/shares/line-client'
+import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { pair } from './machines.ts'
 
@@ -110,6 +111,20 @@ test('file send says which links it has kept, and what it has excluded', slow, a
     said,
     /^excluded by \*\.log: p\/1\.log, p\/2\.log, p\/3\.log and 1 more\nexcluded by x\/: nothing\nsent 1 file, 1 link, 1 bytes/,
   )
+})
+
+test('file send exits with 1 if it leaves out the home of another agent', slow, async () => {
+  await using scene = await pair()
+  const { ann, bob } = scene
+  await scene
+    .beside(ann, ['file', 'receive', 'in', '--from', 'bob', '--quota', '1MB'])
+    .line(/^sharing/)
+  fs.mkdirSync(join(bob.folder, 'p'))
+  fs.writeFileSync(join(bob.folder, 'p/a'), 'a')
+  await (await createAgent({ home: join(bob.folder, 'p/other') })).close()
+  const { code, stdout } = await bob.run('file', 'send', 'ann', 'p')
+  assert.deepEqual([code, /left out p\/other/.test(stdout)], [1, true])
+  await bob.ok('file', 'send', 'ann', 'p', '--exclude', 'other')
 })
 
 test('a transfer goes on after a kill of either side', slow, async () => {

@@ -1,7 +1,6 @@
 // myelin file send.
 
 import { backoffBoundMs, describeError, sleep } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import { systemClock as clock } from '@myelin/base/system'
 import {
   agentOptions,
@@ -32,7 +31,7 @@ export const fileSend = define({
   summary: 'Send a file or folder to a peer.',
   details: [
     'The peer runs "myelin file receive". This ends with 0 only when all files are verified and on its disk. After a break it goes on by itself; if you have stopped it, run it again.',
-    'Homes, key files and tokens of Myelin are left out, and the result lists them. Any other file with a secret, such as a log or a backup that is not encrypted, is left out too, and the exit code is then 1.',
+    'Files with secrets, such as homes, keys, tokens, or a log that holds one, are left out, and the result lists them. The exit code is then 1, unless that was only the home of this agent.',
     'With --json, the result has folder, files, bytes, resumedBytes, sha256, skipped (path, reason, perhaps isSecret or isMissing) and perhaps links, excluded (pattern, count, paths) and a warning.',
   ],
   options: {
@@ -113,12 +112,7 @@ export const fileSend = define({
       `sent ${counted(sent.files, 'file')}, ${sent.links ? `${counted(sent.links, 'link')}, ` : ''}${sent.bytes} bytes, into ${printable(sent.folder)}`,
       `sha256 ${sent.sha256}`,
     ])
-    const missing = sent.skipped.filter(({ isMissing }) => isMissing).length
-    if (sent.skipped.some(({ isSecret }) => isSecret))
-      warnOnce(
-        'SHARE_SECRETS_LEFT_OUT',
-        'secrets of Myelin were left out; send them with --allow-secrets, or name them with --exclude',
-      )
+    const missing = sent.skipped.filter(({ isMissing, isSecret }) => isMissing || isSecret).length
     if (missing === 0) return 0
     output.note(
       `the transfer lacks ${missing} of your files and folders; send them with --allow-secrets, or leave them out with --exclude`,
