@@ -137,7 +137,6 @@ export class ModelClient implements EncryptedModel {
       hasProbabilities: is.flag,
       signal: is.signal,
       keepsTexts: is.flag,
-      parsesAll: is.flag,
       onWarning: is.callback,
     })
     const { schema, layout } = this.description

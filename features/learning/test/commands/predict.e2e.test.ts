@@ -105,15 +105,13 @@ test('a training on tables is exported once it has ended', async () => {
   }
 })
 
-test('numbers that are copied as strings bring a warning, and --parse-all converts them', async () => {
+test('a copied cell is a string unless its number prints as the same text', async () => {
   const lines = ['2.50', '3.25', '4.0', 'NA'].map((fee) => `${fee},True,1,north,40`)
   const fees = file('fees.csv', ['fee,smokes,dose,ward,age', ...lines].join('\n'))
   const feesIn = (json: string) => JSON.parse(json).map(({ fee }: { fee: unknown }) => fee)
   const copied = await predict(days, fees, '--json')
   assert.deepEqual(feesIn(copied.stdout), ['2.50', 3.25, '4.0', 'NA'])
-  assert.match(copied.stderr, /^warning: column "fee" .* --parse-all.*\n$/)
-  const parsed = await predict(days, fees, '--json', '--parse-all')
-  assert.deepEqual([feesIn(parsed.stdout), parsed.stderr], [[2.5, 3.25, 4, null], ''])
+  assert.equal(copied.stderr, '')
 })
 
 test('a model that has learned from dates predicts rows that have none', async () => {

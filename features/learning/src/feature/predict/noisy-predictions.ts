@@ -18,7 +18,6 @@ export interface NoiseOptionValues {
   readonly range: string | undefined
   readonly home: string | undefined
   readonly probabilities: boolean
-  readonly 'parse-all': boolean
 }
 
 /** Noise that has been paid for. */
@@ -43,7 +42,7 @@ export async function payForNoise(
   const budget = readEpsilon('budget', values.budget)
   const hide = hiderOf(model, new PredictionNoise(systemRandom, epsilon), values.range)
   // A table that is refused costs nothing.
-  const trial = { parsesAll: values['parse-all'], onWarning: () => {} }
+  const trial = { onWarning: () => {} }
   let count = 0
   for await (const { rows } of predict(model, table, trial)) count += rows.length
   using _lock = lockTraining(home)

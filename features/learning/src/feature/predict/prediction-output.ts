@@ -3,7 +3,6 @@
 import { CliError, type OptionSpecs, type Output, printable, usageError } from '@myelin/command'
 import { cleanText, type Table, tableOptions } from '@myelin/tables'
 import type { TableSchema } from '../../tables/schema.ts'
-import { withInputNames } from '../../tables/use/batch-coder.ts'
 import type { PredictedBatch, PredictOptions } from '../../tables/use/predict.ts'
 import { RowPrinter } from './predicted-rows.ts'
 
@@ -16,14 +15,8 @@ export const predictionOptions = {
     describes: 'Name of the new column (default prediction).',
   },
   probabilities: { kind: 'flag', describes: 'Add a column with the probability of each class.' },
-  'parse-all': {
-    kind: 'flag',
-    describes: 'Also parse the columns that the model does not use: 2.50 is a number, NA is empty.',
-  },
   ...tableOptions,
 } as const satisfies OptionSpecs
-
-const numberOrGap = /^(?:-?\d+(?:[.,]\d+|(?:\.\d+)?e[-+]?\d+)|NaN|N\/?A|null)$/i
 
 interface Printing {
   readonly schema: TableSchema
@@ -31,7 +24,6 @@ interface Printing {
   readonly options: {
     readonly column: string | undefined
     readonly probabilities: boolean
-    readonly 'parse-all'?: boolean
   }
   readonly output: Output
 }
@@ -45,39 +37,19 @@ export async function printPredictions(
   let far = schema.inputs.map(() => 0)
   let unknown = schema.inputs.map(() => 0)
   const warn = (text: string): void => output.note(`warning: ${text}`)
-  const parsesAll = options['parse-all'] === true
   const how = {
     hasProbabilities: options.probabilities,
     keepsTexts: !output.isJson,
-    parsesAll,
     onWarning: warn,
   }
-  let quoted: string | undefined
   for await (const batch of predict(how)) {
     await printer.print(batch)
-    if (output.isJson && !parsesAll) quoted ??= columnWithQuotedNumber(schema, table, batch)
     unknown = unknown.map((count, at) => count + batch.unknownCells[at]!)
     far = far.map((count, at) => count + batch.farCells[at]!)
     if (!output.isTerminal) output.progress(`predicting: ${Math.floor(100 * batch.progress)} %`)
   }
   printer.end()
   for (const warning of warnings(schema, unknown, far)) warn(warning)
-  if (quoted !== undefined)
-    warn(
-      `column "${printable(quoted)}" is copied as it is written, so some numbers or gaps are strings; --parse-all converts them`,
-    )
-}
-
-/** A script that computes with such a column would join strings. */
-function columnWithQuotedNumber(
-  schema: TableSchema,
-  table: Table,
-  { rows }: PredictedBatch,
-): string | undefined {
-  const isQuoted = (cell: unknown): boolean => typeof cell === 'string' && numberOrGap.test(cell)
-  const used = new Set(schema.inputs.map(({ name }) => name))
-  const { columns } = withInputNames(schema, table)
-  return columns.find((name, at) => !used.has(name) && rows.some((cells) => isQuoted(cells[at])))
 }
 
 function outputColumns(

@@ -55,8 +55,6 @@ export interface PredictedBatch extends RowBatch {
 /** Options of `predict`. */
 export interface PredictOptions extends Pick<BatchOptions, 'keepsTexts' | 'signal'> {
   readonly hasProbabilities?: boolean
-  /** Reads the columns that the model does not use as it reads the others, so that `2.50` is a number and `NA` is null. */
-  readonly parsesAll?: boolean
   /** Gets the warning about a missing date column, which otherwise is one of the process. */
   readonly onWarning?: (text: string) => void
 }
@@ -75,7 +73,6 @@ export async function* predict(
     hasProbabilities: is.flag,
     signal: is.signal,
     keepsTexts: is.flag,
-    parsesAll: is.flag,
     onWarning: is.callback,
   })
   yield* predictBy({ schema, rowsAtOnce, score: forwardPass(network) }, table, options)
@@ -97,7 +94,7 @@ export interface Scorer {
 export async function* predictBy(
   { schema, rowsAtOnce, score }: Scorer,
   given: Table,
-  { hasProbabilities = false, parsesAll, onWarning = warnOfDates, ...options }: PredictOptions = {},
+  { hasProbabilities = false, onWarning = warnOfDates, ...options }: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
   const table = withInputNames(schema, given)
   const dates = missingDates(schema, table)
@@ -110,7 +107,6 @@ export async function* predictBy(
   const [stride, width] = [schema.inputs.length, outputCount(schema)]
   const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
   const reading = { ...options, ...readingFor(schema), copiesOthers: true }
-  if (parsesAll) reading.columns = undefined
   for await (const whole of table.batches(reading)) {
     const { codes, ...counts } = code(whole)
     const { texts: _, ...batch } = whole
@@ -143,7 +139,7 @@ function warnOfDates(text: string): void {
 export async function predictRows(
   model: TableModel,
   rows: Iterable<object>,
-  options: Omit<PredictOptions, 'keepsTexts' | 'parsesAll'> = {},
+  options: Omit<PredictOptions, 'keepsTexts'> = {},
 ): Promise<Prediction[]> {
   checkOptions('predictRows', options, {
     signal: is.signal,
