@@ -69,7 +69,7 @@ test('the linter reads the file of a home from another folder', slow, async () =
   )
 })
 
-test('what a lost file has required is shown, and can be withdrawn', slow, async () => {
+test('a lost file stops the start, and what it has required can be withdrawn', slow, async () => {
   const { cwd, run, done, start } = folder()
   await done('init')
   appendFileSync(join(cwd, 'myelin.toml'), strict)
@@ -80,10 +80,18 @@ test('what a lost file has required is shown, and can be withdrawn', slow, async
     await done('config show'),
     /postQuantumPeers +require +the home, from .*myelin\.toml/,
   )
-  {
-    await using up = start('up')
-    assert.match(await up.line(/requirement-kept|agent-started/), /myelin config forget/)
+  for (const command of ['up', 'inbox']) {
+    const { code, stderr } = await run(command)
+    assert.notEqual(code, 0)
+    assert.match(stderr, /last started with .*myelin\.toml, which is gone.*--config/s)
   }
+  writeFileSync(join(cwd, 'empty.toml'), '')
+  {
+    await using up = start('up --config empty.toml')
+    assert.match(await up.line(/requirement-kept|agent-started/), /myelin config forget/)
+    await up.line(/agent-started/)
+  }
+  await done('inbox')
   await done('config forget session')
   assert.match(await done('config show'), /postQuantumPeers +pin +default/)
 })

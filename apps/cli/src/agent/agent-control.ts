@@ -6,6 +6,7 @@ import { usageError } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
 import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
 import { builtInFeatures } from '@myelin/node/features'
+import { requireEarlierFiles } from '../configuration/configuration.ts'
 import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'
 
@@ -75,6 +76,7 @@ export async function openHome(
   begin: (agent: NodeAgent) => Promise<unknown> = async () => {},
 ): Promise<AgentControl> {
   const { configuration, home, passphrase, claim } = settings
+  requireEarlierFiles(settings.missingFiles)
   const { createAgentForOneCall } = await import('@myelin/node')
   // Several commands may run at the same time, and none of them needs a warning about the others.
   const logger = silentLogger

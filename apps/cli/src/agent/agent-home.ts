@@ -28,6 +28,7 @@ export interface AgentRequest extends ConfigurationRequest, MachineSearch {
 export interface AgentSettings {
   readonly configuration: Configuration
   readonly files: EffectiveConfiguration['files']
+  readonly missingFiles?: EffectiveConfiguration['missingFiles']
   readonly home: string
   readonly passphrase: string | undefined
   /** True if no home was named, and this is the home of an agent of this machine. */
@@ -113,6 +114,7 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
     home,
     passphrase: passphraseOf(environment),
     files,
+    missingFiles: loaded.missingFiles,
     isFound: ofMachine !== undefined,
     isOfFolder: ofMachine === undefined && options.home === undefined,
     isLogWished: isGiven(loaded, 'log.level'),

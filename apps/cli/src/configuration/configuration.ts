@@ -1,9 +1,7 @@
 // Loads the configuration for commands: files, environment and `--set`.
 
 import { existsSync } from 'node:fs'
-import { dirname } from 'node:path'
 import { redactValue } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import { CliError, usageError } from '@myelin/command'
 import type {
   Configuration,
@@ -29,7 +27,8 @@ export interface ConfigurationRequest {
   readonly home?: string | undefined
   /** An agent is about to start, so a fault in those files is an error. */
   readonly isStart?: boolean
-  readonly isUp?: boolean
+  /** The start is only shown, so a file of the last one may be gone. */
+  readonly isShown?: boolean
 }
 
 export interface EffectiveConfiguration {
@@ -37,6 +36,8 @@ export interface EffectiveConfiguration {
   readonly origins: ReadonlyMap<string, Origin>
   /** The files that were read, each with the folder of its relative paths. */
   readonly files: readonly { readonly name: string; readonly folder: string }[]
+  /** The files of the last start that are gone. */
+  readonly missingFiles?: HomeSources['missing']
 }
 
 /** True if the value comes from an option or the environment, not from a file that other agents may share. */
@@ -66,24 +67,18 @@ export async function loadEffectiveConfiguration(
     ...(loaded.ok ? await findForeignFiles(loaded) : loaded.faults),
   ]
   if (all.length > 0 || !loaded.ok) throw await configurationError(all)
-  if (request.isStart && !isNamed) warnOfEarlierFiles(chosen, request.isUp === true)
-  return { ...loaded, files: chosen.read }
+  if (request.isStart && !request.isShown) requireEarlierFiles(chosen.missing)
+  return { ...loaded, files: chosen.read, missingFiles: chosen.missing }
 }
 
-/** Releases differ in whether a start reads the files of the start before it. */
-function warnOfEarlierFiles({ read, replaced = [] }: HomeSources, isUp: boolean): void {
-  const namesOf = (files: HomeSources['read']): string => files.map(({ name }) => name).join(', ')
-  const elsewhere = read.filter(({ name }) => dirname(name) !== process.cwd())
-  if (replaced.length > 0)
-    warnOnce(
-      'SETTINGS_REPLACED',
-      `${fileByDefault} of this folder replaces ${namesOf(replaced)} of the last start, apart from requirements; name the files that you want with --config`,
-    )
-  if (isUp && elsewhere.length > 0)
-    warnOnce(
-      'SETTINGS_OF_HOME',
-      `this start reads ${namesOf(elsewhere)}, which belongs to its home; name the files that you want with --config`,
-    )
+/** Without its settings, the agent might use other stores, and seem to have lost their data. */
+export function requireEarlierFiles(missing: HomeSources['missing'] = []): void {
+  if (missing.length === 0) return
+  const names = missing.map(({ name }) => name).join(', ')
+  throw new CliError(
+    'CLI_CONFIGURATION',
+    `this agent was last started with ${names}, which is gone; put it back, or start the agent once with --config and another file, which may be empty`,
+  )
 }
 
 /** The setting `home`. The others may be valid only together with those of that home. */

@@ -16,6 +16,7 @@ import {
   requiredSettings,
 } from './requirement-list.ts'
 import {
+  type FileSource,
   isOwnHome,
   type Requirement,
   type Requirements,
@@ -68,6 +69,11 @@ export class HomeRequirements {
       this.#record.files.some((one) => one.name === file.name),
     )
     return noted.length > 0 ? noted : this.files
+  }
+
+  /** The files of the last start that have been deleted or moved. */
+  get missingFiles(): readonly FileSource[] {
+    return this.#record.files.filter(({ name }) => !existsSync(name))
   }
 
   /** What only the memory of the home supports. */

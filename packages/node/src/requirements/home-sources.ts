@@ -16,8 +16,8 @@ export interface HomeSources {
   readonly files: readonly ConfigurationFile[]
   /** Where the others are. */
   readonly read: readonly FileSource[]
-  /** The files of the last start that the one in the working folder has replaced. */
-  readonly replaced?: readonly FileSource[]
+  /** The files of the last start that are gone, and that no other replaces. */
+  readonly missing?: readonly FileSource[]
   /** Why the home's own files were left out. */
   readonly faults: readonly ConfigurationFault[]
 }
@@ -57,20 +57,21 @@ export async function homeSources(
     basename(file.name) === basename(local.name) &&
     homeOfFile(file) === undefined
   const own = earlier.filter((file) => !isReplaced(file))
-  const replaced = earlier.filter(isReplaced).map(sourceOfFile)
+  const isGone = ({ name }: FileSource): boolean =>
+    local === undefined || owner !== undefined || basename(name) !== basename(local.name)
+  const missing = isOwnHome(home) ? all.missingFiles.filter(isGone) : []
   if (own.length === 0) {
     // A start adopts only a file without `folder`. As the home's own, this one could withdraw requirements.
-    const isWeak =
-      replaced.length > 0 && all.isWeakenedBy(mergeConfiguration({ files: here }).value)
+    const isWeak = earlier.length > 0 && all.isWeakenedBy(mergeConfiguration({ files: here }).value)
     const weak = isWeak ? here.map((file) => ({ ...file, folder: process.cwd() })) : here
-    return { ...ordered(weak, []), replaced }
+    return { ...ordered(weak, []), missing }
   }
-  const chosen = { ...ordered(owner === undefined ? [...own, ...here] : own, []), replaced }
+  const chosen = { ...ordered(owner === undefined ? [...own, ...here] : own, []), missing }
   const faults = [
     ...own.flatMap((file) => file.faults),
     ...mergeConfiguration({ ...sources, files: chosen.files }).faults.filter(({ origin }) =>
       own.some(({ name }) => name === origin.name),
     ),
   ]
-  return faults.length === 0 ? chosen : { ...ordered(here, []), faults }
+  return faults.length === 0 ? chosen : { ...ordered(here, []), missing, faults }
 }

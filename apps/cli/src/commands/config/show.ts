@@ -35,7 +35,14 @@ export const configShow = defineCommand({
       '@myelin/node/requirements'
     )
     const home = await namedHome({ options, environment })
-    const request = { options, environment, flags: { home: options.home }, home, isStart: true }
+    const request = {
+      options,
+      environment,
+      flags: { home: options.home },
+      home,
+      isStart: true,
+      isShown: true,
+    }
     const { value, origins } = await loadEffectiveConfiguration(request)
     const required =
       home === undefined ? undefined : (await HomeRequirements.read(home)).inheritedBy(new Map())
