@@ -80,6 +80,11 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   return await compose(await startOf(options), { isStart: true })
 }
 
+/** The agent of a command that runs one task, such as a training, perhaps beside the agent of its home. */
+export async function createAgentForTask(options: CreateAgentOptions): Promise<NodeAgent> {
+  return await compose(await startOf(options), { isStart: true, isCommand: true })
+}
+
 /** The agent of a command that opens a home for one call. The home does not remember its options. */
 export async function createAgentForOneCall(options: CreateAgentOptions): Promise<NodeAgent> {
   const start = await startOf(options, { isForOneCall: true })
@@ -93,9 +98,9 @@ export async function createAgentForOneCall(options: CreateAgentOptions): Promis
 
 async function compose(
   { options, unmet, remember }: Start<CreateAgentOptions>,
-  { isStart = false } = {},
+  { isStart = false, isCommand = !isStart }: { isStart?: boolean; isCommand?: boolean } = {},
 ): Promise<NodeAgent> {
-  const settings = { ...configurationOf(options), unmet, waitsForAudit: isStart }
+  const settings = { ...configurationOf(options), unmet, waitsForAudit: isStart, isCommand }
   checkCamouflage(settings.configuration)
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.

@@ -119,7 +119,7 @@ export {
 } from './control/control-server.ts'
 export { knownName } from './control/known-name.ts'
 export { PeerKeeper, type PeerKeeperParts } from './control/peer-keeper.ts'
-export { createAgent, createAgentForOneCall } from './create-agent.ts'
+export { createAgent, createAgentForOneCall, createAgentForTask } from './create-agent.ts'
 export { type Daemon, type DaemonOptions, startDaemon } from './daemon/daemon.ts'
 export { type FirewallFormat, type FirewallOptions, firewallRules } from './daemon/firewall.ts'
 export { keepHeapRoomy } from './daemon/heap-room.ts'

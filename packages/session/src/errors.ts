@@ -52,6 +52,8 @@ export const closeCodes = {
   SESSION_CERTIFICATE_REVOKED: 36,
   SESSION_POST_QUANTUM_PROOF: 37,
   SESSION_POST_QUANTUM_KEY: 38,
+  /** Another running agent with this key has a session with the peer. */
+  SESSION_KEY_IN_USE: 39,
 
   /** The connection below the session was lost. */
   SESSION_LOST: 0,
@@ -145,6 +147,8 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
   SESSION_CERTIFICATE_REVOKED: 'the certificate was revoked by its authority',
   SESSION_POST_QUANTUM_PROOF: 'the proof of a post-quantum key is not valid',
   SESSION_POST_QUANTUM_KEY: 'the required post-quantum key was not proved',
+  SESSION_KEY_IN_USE:
+    'another running agent has this key; stop one of them, or move the copied home away and run: myelin init',
   SESSION_LOST: 'the connection was lost',
 }
 

@@ -1,5 +1,5 @@
 // Which release of Myelin each peer says it runs, and which run of its agent it is
-// (docs/reference/session-protocol.md §3.8). It is for operators to read. No right and no rule of the protocol may depend on it.
+// (docs/reference/session-protocol.md §3.8). No right may depend on either.
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -10,6 +10,7 @@ import { releasesRemembered } from './limits.ts'
 const releasePattern = /^\d{1,4}\.\d{1,4}\.\d{1,6}(?:[-+][0-9A-Za-z.+-]{1,16})?$/
 
 const runPattern = /^run ([0-9a-f]{16})( temporary)?$/
+const soleText = 'sole'
 
 /** One start of an agent. */
 export interface Run {
@@ -19,6 +20,8 @@ export interface Run {
   readonly id: string
   /** Whether the key ends with the run. */
   readonly isTemporary: boolean
+  /** Whether no other agent with this flag may use the key meanwhile. Commands run beside the agent of their home. */
+  readonly isSole: boolean
 }
 
 /** On these paths, a release would help to tell who is at the other end. */
@@ -32,7 +35,10 @@ export class Releases {
   readonly #told = new RecentMap<AgentId, string>(releasesRemembered)
   readonly #withoutProofs = new RecentMap<AgentId, true>(releasesRemembered)
   readonly #temporary = new RecentMap<AgentId, true>(releasesRemembered)
+  readonly #sole = new WeakSet<object>()
   readonly #runs = new WeakMap<object, string>()
+  /** Called when a peer has named its sole run in a session. */
+  onRun: ((session: object, agent: AgentId) => void) | undefined
   /** Undefined if several threads or processes are meant to share the agent's key. */
   run: Run | undefined
 
@@ -45,10 +51,11 @@ export class Releases {
   textsAs(agent: AgentId): string[] {
     const { run, own } = this
     if (run?.agent !== agent) return [own]
-    return [`run ${run.id}${run.isTemporary ? ' temporary' : ''}`, own]
+    const named = `run ${run.id}${run.isTemporary ? ' temporary' : ''}`
+    return run.isSole ? [soleText, named, own] : [named, own]
   }
 
-  /** The run that the peer has named in a session, if it has. */
+  /** The sole run that the peer has named in a session, if it has. */
   runOf(session: object): string | undefined {
     return this.#runs.get(session)
   }
@@ -62,9 +69,13 @@ export class Releases {
   receive(session: { readonly peer: { readonly agent: AgentId } }, text: string): void {
     const { agent } = session.peer
     const [, run, temporary] = runPattern.exec(text) ?? []
-    if (run === undefined) this.note(agent, text)
-    else this.#runs.set(session, run)
     if (temporary !== undefined) this.#temporary.set(agent, true)
+    if (text === soleText) this.#sole.add(session)
+    else if (run === undefined) this.note(agent, text)
+    else if (this.#sole.has(session) && !this.#runs.has(session)) {
+      this.#runs.set(session, run)
+      this.onRun?.(session, agent)
+    }
   }
 
   /** What the peer said in its latest session; undefined if that was nothing, or no version. */

@@ -2,7 +2,7 @@
 
 import {
   type CreateAgentOptions,
-  createAgent,
+  createAgentForTask,
   hasPassphrase,
   loadConfiguration,
   type NodeAgent,
@@ -67,7 +67,7 @@ export async function createTaskAgent(
   }
   // A home that the task creates gets no passphrase, because it would then be needed to go on.
   const isSealed = home !== undefined && (await hasPassphrase(home))
-  return await createAgent({
+  return await createAgentForTask({
     ...settings,
     passphrase: isSealed ? passphraseOf(environment) : undefined,
   })

@@ -30,6 +30,7 @@ const onionHandshakeMs = 40_000
 export interface EnvironmentParts {
   readonly configuration: Configuration
   readonly options: Pick<CreateAgentOptions, 'isolation' | 'store'>
+  readonly isCommand: boolean
   readonly home: Home
   readonly clock: Clock
   readonly random: Random
@@ -60,7 +61,8 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
   const isTelling = session.tellVersion && parts.options.isolation === undefined
   const version = isTelling ? ownVersion() : undefined
   const isTemporary = (configuration.home ?? parts.options.store) === undefined
-  const run = { agent: keys.agent, id: hexEncode(random.fill(new Uint8Array(8))), isTemporary }
+  const id = hexEncode(random.fill(new Uint8Array(8)))
+  const run = { agent: keys.agent, id, isTemporary, isSole: !parts.isCommand }
   return sessionEnvironment({
     clock,
     random,

@@ -22,7 +22,7 @@ import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { httpRules } from '../configuration/http-rules.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
 import { type Home, openHome } from '../home/home.ts'
-import { HomeClaim } from '../home/home-claim.ts'
+import { claimHome } from '../home/home-claim.ts'
 import { openHybridKey } from '../home/hybrid-key.ts'
 import { PeerMemory } from '../home/peer-memory.ts'
 import { type KeptBinding, keepBinding, openPostQuantumKey } from '../home/post-quantum-key.ts'
@@ -42,6 +42,8 @@ export interface Creation extends ReturnType<typeof configurationOf> {
   readonly unmet: string | undefined
   /** Whether to wait a moment for a required audit log that another process has. */
   readonly waitsForAudit: boolean
+  /** The agent of one call or task. It may run beside the agent of its home, and beside other commands. */
+  readonly isCommand: boolean
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -53,7 +55,6 @@ export interface Creation extends ReturnType<typeof configurationOf> {
 
 export interface Belongings {
   readonly home: Home
-  readonly claim: HomeClaim | undefined
   readonly certificates: AgentCertificates
   readonly memory: PeerMemory
   readonly meshTrust: MeshTrust | undefined
@@ -73,7 +74,8 @@ export interface Belongings {
 export async function openBelongings(creation: Creation): Promise<Belongings> {
   const { configuration, options, clock, random, logger, log, opened, meshKey } = creation
   const home = await openAgentHome(creation)
-  const claim = claimHome(creation)
+  if (configuration.home !== undefined && options.store === undefined && !creation.isCommand)
+    opened.use(claimHome(configuration.home))
   const certificates = opened.use(
     await AgentCertificates.open({
       ...creation,
@@ -146,7 +148,6 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     mailStore,
     record,
     publicRecord: new PublicRecord(record, recordParts),
-    claim,
     companion: configuration.crypto?.isFips
       ? undefined
       : await prepareP256Companion(keys, random, hybridKey),
@@ -162,11 +163,6 @@ export async function settingEffectsOf(
   if (isPlain || options.isolation !== undefined) return undefined
   const { SettingEffects } = await import('../health/setting-effects.ts')
   return await SettingEffects.open({ configuration, options, home, guard: access.guard, logger })
-}
-
-function claimHome({ configuration, options, opened }: Creation): HomeClaim | undefined {
-  if (configuration.home === undefined || options.store !== undefined) return undefined
-  return opened.use(new HomeClaim(configuration.home, options.logger))
 }
 
 async function openAgentHome({ configuration, options, random, opened }: Creation): Promise<Home> {

@@ -27,6 +27,7 @@ import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '
 import type { P2PNode } from '@myelin/libp2p'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import { HomeWatch } from '../admission/home-watch.ts'
+import { SecondRuns } from '../admission/second-runs.ts'
 import { reviewSessions } from '../admission/session-review.ts'
 import { restoreHealth } from '../backup/restore-todo.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
@@ -113,7 +114,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     this.metrics = agentMetrics(fabric, state.log, buffers)
     this.contacts = new Contacts(fabric, clock, parts.environment.releases)
     this.features = new FeatureRunner(state.features, featureHost(this, state))
-    this.#health = this.#healthOfParts()
+    this.#health = this.#healthOfParts(new SecondRuns({ fabric, clock, logger }))
     this.resources = opened.use(
       new MemoryKeeper({
         buffers,
@@ -305,11 +306,12 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     })
   }
 
-  #healthOfParts(): AgentHealth {
+  #healthOfParts(secondRuns: SecondRuns): AgentHealth {
     const state = this.#state
     return new AgentHealth(
       [
         () => ownHealth(this, state),
+        async () => secondRuns.health(),
         async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
         async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
         async () =>

@@ -22,7 +22,6 @@ import type { SharedHost } from '../features/slot.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
 import { openAgentKeys } from '../home/agent-keys.ts'
 import type { Home } from '../home/home.ts'
-import type { HomeClaim } from '../home/home-claim.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
@@ -41,7 +40,6 @@ export interface AgentState {
   readonly logger: Logger
   readonly configuration: Configuration
   readonly home: Home
-  readonly claim: HomeClaim | undefined
   readonly mailStore: MailStore
   readonly passphrase: string | undefined
   readonly settingEffects: SettingEffects | undefined

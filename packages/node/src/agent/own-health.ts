@@ -7,7 +7,6 @@ import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
-import { cloneLines } from '../health/clone-lines.ts'
 import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
@@ -30,7 +29,6 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
   const anchors = state.audit?.anchors?.status
   return [
     ...(home === undefined ? [] : [await diskLine(home)]),
-    ...homeLines(state),
     ...((await state.settingEffects?.lines()) ?? []),
     ...(await runningCertificate(certificates, state.home.store)),
     ...auditLines(state),
@@ -42,17 +40,8 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
       state.log.counts['post-quantum-refused'] ?? 0,
     ),
     ...peerLines(core, state),
-    ...(await cloneLines({ fabric: core.fabric, clock, nameOf: (id) => nameOf(core, id) })),
     ...mailLines(core, state),
   ]
-}
-
-function homeLines({ claim, configuration }: AgentState): FeatureHealth[] {
-  if (claim?.isShared() !== true) return []
-  const says = `another process runs the agent of ${configuration.home} too, so each gets only some of its messages`
-  const mend =
-    'stop one of them, or let the program call the running agent with connectControl(home)'
-  return [{ about: 'home', check: 'one-process', state: 'warning', says, mend }]
 }
 
 function auditLines({ audit, configuration }: AgentState): FeatureHealth[] {

@@ -11,6 +11,7 @@ import { type AnyFeature, defineFeature, group, integer } from '@myelin/feature'
 import {
   type CreateAgentOptions,
   createAgent,
+  createAgentForOneCall,
   jsonType,
   loadConfiguration,
   localControl,
@@ -100,7 +101,7 @@ test('a feature with stored state opens with its agent, and has one writer', asy
   }
   await using first = await createAgent(options)
   await eventually(() => isOpen(first, 'notes'))
-  await using second = await createAgent(options)
+  await using second = await createAgentForOneCall(options)
   await assert.rejects(second.features.open(notes), {
     code: 'NODE_FEATURE',
     message: /another process has "notes"/,

@@ -36,16 +36,9 @@ async function lineOf(agent: NodeAgent, check: string) {
   return (await agent.health()).lines.find((line) => line.check === check)
 }
 
-test('both processes on one home report it, until one has ended', async (t) => {
-  const home = folder(t)
-  const first = await createAgent({ home, logger })
-  assert.ok(Number((await lineOf(first, 'room'))?.figures?.free_bytes) > 0)
-  assert.equal(await lineOf(first, 'one-process'), undefined)
-  await using second = await createAgent({ home, logger })
-  assert.equal((await lineOf(first, 'one-process'))?.state, 'warning')
-  assert.equal((await lineOf(second, 'one-process'))?.state, 'warning')
-  await first.close()
-  assert.equal(await lineOf(second, 'one-process'), undefined)
+test('an agent with a home reports its free space', async (t) => {
+  await using agent = await createAgent({ home: folder(t), logger })
+  assert.ok(Number((await lineOf(agent, 'room'))?.figures?.free_bytes) > 0)
 })
 
 test('a mailbox or an audit log that cannot be written is a fault', async (t) => {

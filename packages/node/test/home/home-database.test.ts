@@ -13,7 +13,7 @@ import { pathToFileURL } from 'node:url'
 import type { Logger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys, type TrustEntry } from '@myelin/identity'
-import { createAgent, PeerMemory } from '@myelin/node'
+import { createAgent, createAgentForOneCall, PeerMemory } from '@myelin/node'
 import { type Home, openHome } from '../../src/home/home.ts'
 import { removalsMax } from '../../src/home/home-entries.ts'
 
@@ -228,16 +228,11 @@ test('what a killed process has confirmed is there', { tags: ['slow'] }, async (
   await home.close()
 })
 
-test('a second agent in one home is told of, and works', async () => {
+test('a second agent in one home is refused, and a command works beside the first', async () => {
   const home = fresh()
-  const told: (readonly [string, unknown])[] = []
-  const log = (_level: string, event: string, fields: unknown) => told.push([event, fields])
-  const logger: Logger = { log, child: () => logger }
-  const one = await createAgent({ home, logger })
-  const isTold = () => told.some(([event]) => event === 'home-in-use')
-  assert.equal(isTold(), false)
-  const other = await createAgent({ home, logger })
-  assert.equal(isTold(), true)
+  const other = await createAgentForOneCall({ home })
+  const one = await createAgent({ home })
+  await assert.rejects(createAgent({ home }), { code: 'NODE_DAEMON_RUNS', message: /attachAgent/ })
   const bob = agent()
   await other.trust.add(entry(bob))
   one.refreshHome()
@@ -252,9 +247,7 @@ test('a second agent in one home is told of, and works', async () => {
   other.refreshHome()
   assert.equal(other.access.judge.isShut(bob), false)
   await Promise.all([one.close(), other.close()])
-  told.length = 0
-  await (await createAgent({ home, logger })).close()
-  assert.equal(isTold(), false)
+  await (await createAgent({ home })).close()
 })
 
 test('an agent that has closed does not warn that its home cannot be read', async () => {

@@ -91,7 +91,7 @@ function sharingHome(logger: Logger): Logger {
   return {
     child: (fields) => sharingHome(logger.child(fields)),
     log: (level, event, fields) => {
-      if (event !== 'home-in-use' && event !== 'mailbox-failed') logger.log(level, event, fields)
+      if (event !== 'mailbox-failed') logger.log(level, event, fields)
     },
   }
 }
