@@ -8,6 +8,7 @@ import { askingMsMax, cutsMax, dataKeysMax } from './limits.ts'
 import type { VaultMembers, VaultSigner } from './ports.ts'
 import type { Copy } from './replica/clean-plan.ts'
 import { countDropped } from './replica/conflicts.ts'
+import { recoverableCuts } from './replica/recovery.ts'
 import { sparingGrants } from './replica/sparing.ts'
 import type { Writer } from './replica/writer.ts'
 import {
@@ -180,7 +181,10 @@ export class Sharing {
   ): Permit {
     const { replica, permissions, keys, signer, clock, random } = this.#parts
     const version = permissions.version + 1 + earlier.length
-    const cuts = replica.logs.endsOfWriter(agent).slice(0, cutsMax)
+    const logEnds = recovers
+      ? recoverableCuts(this.#parts, agent)
+      : replica.logs.endsOfWriter(agent)
+    const cuts = logEnds.slice(0, cutsMax)
     const first = keys.entries().slice(0, 1)
     const permit = { version, agent, rules, cuts, keys: first.map((one) => keyMark(...one)) }
     const isRemoval = permissions.isOwner(agent) && !isOwning({ rules })

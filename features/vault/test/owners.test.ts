@@ -270,6 +270,24 @@ test('void permits neither block reading nor stop new keys', async () => {
   assert.deepEqual(carol.vault.replica.entries.changesOf('later'), [])
 })
 
+test('a recovery leaves out what a lost owner has sealed with a key that no member has', async () => {
+  const { alice, bob, carol, dia } = await owned()
+  await alice.vault.set('plan', 'readable')
+  await sync(alice, bob, carol)
+  await bob.vault.set('work', 'of bob')
+  await bob.vault.permit(dia.keys.agent, [])
+  await bob.vault.set('plan', 'sealed with the key of bob')
+  await alice.vault.permit(bob.keys.agent, [])
+  pull(alice.vault, bob.vault)
+  assert.equal(await alice.vault.recover(bob.keys.agent), 1)
+  await sync(alice, carol)
+  for (const one of [alice, carol])
+    assert.deepEqual(entriesOf(one), [
+      ['plan', 'readable'],
+      ['work', 'of bob'],
+    ])
+})
+
 test('the key of a lost owner does not keep members from later ones', async () => {
   const { alice, bob, carol, dia } = await owned()
   await bob.vault.permit(dia.keys.agent, [])

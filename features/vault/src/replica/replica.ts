@@ -25,7 +25,13 @@ import type {
 } from '../ports.ts'
 import type { DatedPermit } from '../rights/consents.ts'
 import { cutsAfter, type Permissions, type Verdict } from '../rights/permissions.ts'
-import { decodePermits, type Permit, type SignedPermit, signedPermit } from '../rights/permits.ts'
+import {
+  type Cut,
+  decodePermits,
+  type Permit,
+  type SignedPermit,
+  signedPermit,
+} from '../rights/permits.ts'
 import type { HybridClock } from '../stamp.ts'
 import { readContent } from './batch-content.ts'
 import { Branches } from './branches.ts'
@@ -240,6 +246,11 @@ export class Replica {
       if (log !== undefined) return this.#branches.leadsTo(log, { seq, id }, cut)
       return seq < cut.seq || equalBytes(shortened(id), shortened(cut.id))
     })
+  }
+
+  /** Whether a batch is the one that a cut names, or comes before it on its branch. */
+  leadsTo(batch: StoredBatch, cut: Cut): boolean {
+    return batch.seq <= cut.seq && this.#branches.leadsTo(batch.log, batch, cut)
   }
 
   /** Whether a new batch may show that another branch of its log is not the one that a permit names. */
