@@ -131,9 +131,15 @@ export class Outcome {
     )
   }
 
-  /** A write that has stopped counting gives back what it had replaced, unless that was erased meanwhile. */
+  /**
+   * A write that has stopped counting gives back what it had replaced, unless that was erased meanwhile. A deletion
+   * that cleaning has stripped of its key stays, but `conflicts` cannot list it.
+   */
   #hasReplaced(reset: Version, version: Version): boolean {
-    return reset.stamp >= version.stamp && (!this.#isVoid(reset) || version.erasedBy.size > 0)
+    const isStripped =
+      version.kind === 'delete' && version.cleanedBy.size > 0 && !this.#readable.has(version)
+    const isGone = isStripped || version.erasedBy.size > 0
+    return reset.stamp >= version.stamp && (!this.#isVoid(reset) || isGone)
   }
 
   #counts(version: Version): boolean {
