@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger, utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
-import { type MailEngine, openEngine } from '@myelin/engines'
-import { natsAccount } from '@myelin/fixtures/servers/nats-deployments'
+import { type MailEngine, openEngine, openKeyValues } from '@myelin/engines'
+import { natsAccount, natsCluster } from '@myelin/fixtures/servers/nats-deployments'
 import { natsServer, type Server } from '@myelin/fixtures/servers/servers'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
@@ -116,4 +116,18 @@ test('a full allowance is no server that does not answer', { skip }, async () =>
     for (let i = 0; ; i += 1) await engine.keep(agent, `${i}`, new Uint8Array(50_000))
   }
   await assert.rejects(fill(), { code: 'ENGINE_FULL', message: /resource/ })
+})
+
+test('a bucket with replicas is refused by a server whose replicas can diverge', {
+  skip,
+}, async () => {
+  await using stack = new AsyncDisposableStack()
+  const [{ url }] = await natsCluster(stack, 3)
+  const connection = await connect({ servers: url })
+  const isUnsafe = /^2\.\d\./.test(connection.info?.version ?? '')
+  await connection.close()
+  await using values = await openKeyValues({ url: `${url}/locks?replicas=3`, clock: systemClock })
+  const writing = values.put('key', utf8Encode('value'))
+  if (isUnsafe) await assert.rejects(writing, /two agents can get one lock; upgrade the servers/)
+  else assert.ok(await writing)
 })

@@ -97,12 +97,7 @@ export class NatsBucket implements AsyncDisposable {
   }
 
   get warning(): KeyValues['warning'] {
-    const old = this.failover.servers.find((server) => server.info && !server.replicatesSafely)
-    if (old === undefined || this.known === undefined || !this.isReplicated)
-      return this.limit.warnings[0] ?? this.#setup.warnings[0]
-    const risk = 'the replicas of a bucket can come to differ, and two agents can get one lock'
-    const mend = 'upgrade the servers to 2.10.29 or later, or give the bucket one replica'
-    return { says: `with NATS ${old.info?.version}, ${risk}`, mend }
+    return this.limit.warnings[0] ?? this.#setup.warnings[0]
   }
 
   /** Asks any server, and possibly several. The bucket is made if it is missing. */
@@ -146,6 +141,11 @@ export class NatsBucket implements AsyncDisposable {
       terms,
       body,
     )
+    if (info.config.num_replicas !== 1 && !server.replicatesSafely) {
+      const risk = 'the replicas of a bucket can come to differ, and two agents can get one lock'
+      const hint = 'upgrade the servers to 2.10.29 or later, or give the bucket one replica'
+      throw new Trouble('refused', `with NATS ${server.info?.version}, ${risk}; ${hint}`)
+    }
     this.known = { config: info.config, state: { ...info.state, subjects: {} } }
     return info
   }
