@@ -63,12 +63,6 @@ export interface Failure {
   readonly isExcused?: boolean | undefined
 }
 
-/** What an agent's settings add to these rules. */
-export interface AttemptPolicy {
-  /** Whether every start counts against `attempts`, however it has ended. */
-  readonly countsEveryStart?: boolean | undefined
-}
-
 export interface Verdict {
   readonly history: AttemptHistory
   /** How long the job waits for its next attempt. Undefined if it is dead. */
@@ -115,16 +109,16 @@ export function firstHistory(isAttemptsSet: boolean | undefined): AttemptHistory
 }
 
 /** Steps have attempts of their own unless a program has limited those of the job. */
-export function stepTermsOf(job: AttemptedJob, { countsEveryStart }: AttemptPolicy): StepTerms {
+export function stepTermsOf(job: AttemptedJob): StepTerms {
   const { attempts, backoffMs, history } = job
   const isSet = attempts !== limits.attemptsDefault || history?.extras?.isAttemptsSet
-  return { attempts: isSet || countsEveryStart ? undefined : attempts, backoffMs }
+  return { attempts: isSet ? undefined : attempts, backoffMs }
 }
 
 /** What a report says about its worker. Where steps have their own attempts, each stored one is a success. */
 export function assessedOutcome(job: AttemptedJob, { outcome, entries }: Report): Outcome {
   const hasStep = entries?.some(({ kind }) => kind === 'outcome')
-  return hasStep && stepTermsOf(job, {}).attempts !== undefined ? 'done' : outcome
+  return hasStep && stepTermsOf(job).attempts !== undefined ? 'done' : outcome
 }
 
 /** The delay after the failure with this number. */
@@ -156,7 +150,7 @@ export function withCheckpoint(job: AttemptedJob, value: Uint8Array): AttemptHis
 /** So is a stored step. */
 export function withStep(job: AttemptedJob): AttemptHistory | undefined {
   if (job.history === undefined) return undefined
-  const isOwn = stepTermsOf(job, {}).attempts !== undefined
+  const isOwn = stepTermsOf(job).attempts !== undefined
   const failedAt = isOwn && job.history.failures === 0 ? [] : job.history.failedAt
   return { ...job.history, failedAt, recentLosses: 0, recentHandovers: 0 }
 }
@@ -196,11 +190,7 @@ export function waitingLane(job: AttemptedJob): number {
 export function judgeFailure(
   job: AttemptedJob,
   failure: Failure,
-  {
-    nowMs,
-    random,
-    countsEveryStart,
-  }: AttemptPolicy & { readonly nowMs: number; readonly random: Random },
+  { nowMs, random }: { readonly nowMs: number; readonly random: Random },
 ): Verdict {
   const { outcome, worker, stack } = failure
   const { history, delayMs } =
@@ -222,8 +212,7 @@ export function judgeFailure(
       lease: undefined,
       stack,
     },
-    delayMs:
-      job.attempts === 1 || (countsEveryStart && job.attempt >= job.attempts) ? undefined : delayMs,
+    delayMs: job.attempts === 1 ? undefined : delayMs,
   }
 }
 

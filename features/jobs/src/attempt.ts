@@ -8,7 +8,7 @@ import type { AttemptRelay, Interruption, RelayedEnd, RelayHost } from './attemp
 import { AttemptReports, type Ending, type Reports } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
 import { hasCode, jobError, lostLease } from './errors.ts'
-import { detailsOf, reasonOf, revealsCause } from './handler-errors.ts'
+import { detailsOf, reasonOf } from './handler-errors.ts'
 import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
 import type { KeptRuns } from './kept-runs.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
@@ -16,7 +16,7 @@ import { resultLeaf, taskDigest } from './result-proof.ts'
 import { spanFacts } from './spans.ts'
 import type { Suspension } from './steps/run-journal.ts'
 import { acceptsSender } from './steps/senders.ts'
-import { warnOfKeptRun, warnOfSharedCause } from './warnings.ts'
+import { warnOfKeptRun } from './warnings.ts'
 
 export interface AttemptParts extends HandlerTerms {
   readonly graceMs: number
@@ -27,8 +27,6 @@ export interface AttemptParts extends HandlerTerms {
   readonly kept: KeptRuns
   /** Undefined if the program has not chosen it, and so may not expect a run to stay in memory. */
   readonly keepRunsMs?: number | undefined
-  /** The agent of the worker. */
-  readonly self?: string | undefined
   /** Set in an agent for the worker of an attached program. It is called instead of `handler`. */
   readonly relay?: ((host: RelayHost) => AttemptRelay) | undefined
   /** Set in an attached program, whose reports go to its agent. */
@@ -278,17 +276,14 @@ export class Attempt implements LeasedAttempt {
   /** `shown` is what the programmer gets to see. */
   #failureOf(error: unknown, shown: unknown = error): Ending {
     if (error instanceof Refusal) return { outcome: 'refused', error: reasonOf(error.message) }
-    const { logger, queue, decode, sharesStacks, self } = this.#parts
-    const { id: job, attempt, from, submitter } = this.#lease
+    const { logger, queue, decode, sharesStacks } = this.#parts
+    const { id: job, attempt } = this.#lease
     // Only a program at the door has a decoder, and it prints its exceptions itself.
     const isCancellation = hasCode(error, 'JOB_CANCELLED') && this.#handler?.isCancelled
     if (this.#aborted === undefined && decode === undefined && !isCancellation)
       logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(shown) })
     if (!sharesStacks) return { outcome: 'failed', error: reasonOf(error) }
-    const details = detailsOf(error)
-    const isForOthers = this.#aborted === undefined && (from !== self || submitter !== self)
-    if (isForOthers && revealsCause(error, details.error)) warnOfSharedCause()
-    return { outcome: 'failed', ...details }
+    return { outcome: 'failed', ...detailsOf(error) }
   }
 
   /** Resolves with whether the backend has stored it. */

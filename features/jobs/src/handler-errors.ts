@@ -37,11 +37,6 @@ export function detailsOf(thrown: unknown): { error: string; stack: string | und
   }
 }
 
-/** Whether the `error` of `detailsOf` says more than the message. Python joins the causes itself. */
-export function revealsCause(thrown: unknown, error: string): boolean {
-  return error !== redactedReasonOf(thrown) || error.includes('; caused by ')
-}
-
 /** The error body of an API. Its other fields may hold the request with its keys. */
 function fieldsOf(thrown: unknown): string {
   if (typeof thrown !== 'object' || thrown === null || isError(thrown)) return ''

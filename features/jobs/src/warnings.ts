@@ -3,27 +3,6 @@
 import { warnOnce } from '@myelin/base/options'
 import { keptCallsMin } from './limits.ts'
 
-export function warnOfExtraStart(): void {
-  warnOnce(
-    'JOB_EXTRA_START',
-    'a job starts more often than its attempts, because lost, closed and failing workers do not count; set jobs.countsEveryStart to count them',
-  )
-}
-
-export function warnOfSharedCause(): void {
-  warnOnce(
-    'JOB_CAUSE_SHARED',
-    "another agent can read the cause and the stack of a handler's error; set jobs.sharesStacks to false to keep them private",
-  )
-}
-
-export function warnOfKeptDaemon(): void {
-  warnOnce(
-    'JOB_DAEMON_KEPT',
-    'a daemon that the command of a job has started keeps running; pass --end-daemons to end such processes, or --keep-daemons to accept that',
-  )
-}
-
 /** What the option `legacySteps` turns off. */
 const stepChanges = {
   JOB_STEP_REPEATED:

@@ -1,7 +1,6 @@
 // The next record of a job. Its steps are those of a keeper, in a store that holds only this job.
 
 import { type Clock, emptyBytes, type Random } from '@myelin/base'
-import type { AttemptPolicy } from '../attempt-rules.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { JobStates, type StateRows, type StatesParts } from '../keeper/job-states.ts'
 import type { JobRecord, Kept } from './job-record.ts'
@@ -9,7 +8,7 @@ import { inlineBytesMax } from './limits.ts'
 import { appendTo } from './stored-journal.ts'
 import { batchKey, encodeBatch } from './stored-parts.ts'
 
-export interface DraftParts extends AttemptPolicy, Pick<StatesParts, 'signsResults'> {
+export interface DraftParts extends Pick<StatesParts, 'signsResults'> {
   /** Its wall clock is that of the broker. */
   readonly clock: Clock
   readonly random: Random

@@ -2,7 +2,7 @@
 
 import { hexEncode, type Logger } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { type AttemptPolicy, waitingLane } from '../attempt-rules.ts'
+import { waitingLane } from '../attempt-rules.ts'
 import { isEnd, type JobInState, type JobOrder, type JobState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import { hasNames } from '../job-names.ts'
@@ -111,13 +111,9 @@ export class RecordStore {
     )
   }
 
-  get policy(): AttemptPolicy {
-    return this.#parts
-  }
-
   draft({ record }: Found): JobDraft {
-    const { random, countsEveryStart, signsResults } = this.#parts
-    return new JobDraft(record, { clock: this.link.clock, random, countsEveryStart, signsResults })
+    const { random, signsResults } = this.#parts
+    return new JobDraft(record, { clock: this.link.clock, random, signsResults })
   }
 
   /** Resolves with the job after the step, or with undefined if it is gone. */

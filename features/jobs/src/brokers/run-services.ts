@@ -29,7 +29,7 @@ export function runServices(run: BrokerRun, parts: ServiceParts): StepServices {
       const nowMs = Math.floor(records.link.clock.wallMs())
       return viewOf((await run.reread().catch(rethrow)).record.entry, nowMs)
     },
-    stepTerms: async () => stepTermsOf(run.found.record.entry, records.policy),
+    stepTerms: async () => stepTermsOf(run.found.record.entry),
     takeStart: (limit) => rates.takeStart(limit).catch(rethrow),
   }
 }

@@ -86,7 +86,6 @@ export class Jobs {
           self: fabric.id,
           path,
           bytesMax: settings.jobs.bytesMax,
-          countsEveryStart: settings.jobs.countsEveryStart,
           clock: host.clock,
           random: host.random,
           logger: host.logger,

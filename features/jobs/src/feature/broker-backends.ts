@@ -86,14 +86,13 @@ export class BrokerBackends {
 
   async #openAt(url: string): Promise<BrokerBackend> {
     const { fabric, home, settings, clock, random, logger } = this.#host
-    const { keyFile, leaseMs, countsEveryStart } = settings.jobs
+    const { keyFile, leaseMs } = settings.jobs
     const self = fabric.id
     const { openBroker } = await import('../brokers/open-broker.ts')
     const backend = await openBroker(url, {
       self,
       keyFile,
       leaseMs,
-      countsEveryStart,
       clock,
       random,
       logger,

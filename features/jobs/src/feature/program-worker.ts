@@ -175,7 +175,7 @@ export class ProgramWorker {
   }
 
   #relay(host: RelayHost): RelayedAttempt {
-    const { clock, fabric, settings } = this.#call.host
+    const { clock, settings } = this.#call.host
     const run = nextNumber(this.#call.host)
     const relay = new RelayedAttempt(host, {
       aborted: ({ code, message }, outcome) => {
@@ -189,7 +189,7 @@ export class ProgramWorker {
     })
     this.#runs.set(relay, (reason) => relay.abort(reason))
     this.#own.relays.set(run, relay)
-    const terms = { self: fabric.id, sharesStacks: settings.jobs.sharesStacks }
+    const terms = { sharesStacks: settings.jobs.sharesStacks }
     this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()), ...terms })
     return relay
   }

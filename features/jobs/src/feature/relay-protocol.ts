@@ -36,8 +36,6 @@ export interface RelayedLease {
   readonly mayTrace: boolean
   readonly hasServices: boolean
   readonly checksChildren: boolean
-  /** The id of the agent. */
-  readonly self: string
   readonly sharesStacks: boolean
 }
 

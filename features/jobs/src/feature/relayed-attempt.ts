@@ -36,7 +36,7 @@ export class RelayedAttempt implements AttemptRelay {
   }
 
   /** What the program needs of the lease. `nowMs` is by the monotonic clock. */
-  describe(nowMs: number): Omit<RelayedLease, 'kind' | 'run' | 'self' | 'sharesStacks'> {
+  describe(nowMs: number): Omit<RelayedLease, 'kind' | 'run' | 'sharesStacks'> {
     const { lease, trace, startMs } = this.#host
     const { id, submitter, input, attempt, fence, checkpoint, parts, isOnlyAttempt, journal } =
       lease

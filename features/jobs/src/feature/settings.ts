@@ -45,10 +45,6 @@ export const settings = {
       'Whether the workers of this agent store the causes and stack of an error with its job, where the submitter can read them.',
       { default: true },
     ),
-    countsEveryStart: flag(
-      'Whether a job starts at most `attempts` times, even if its workers were lost or closed. It applies to the queues of this agent; in a broker, set it at every agent.',
-      { default: false },
-    ),
     bytesMax: integer('Size of the jobs in the home at which new ones are refused.', {
       default: 8 * 2 ** 30,
       min: 2 ** 20,

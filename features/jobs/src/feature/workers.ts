@@ -113,7 +113,6 @@ export class Workers {
       admission,
       mayAnswer: (lease, query) => this.#answers.accepts(queue, lease, query),
       waits: this.waits,
-      self: host.fabric.id,
       sharesStacks: host.settings.jobs.sharesStacks,
       ended: (outcome, durationMs) => {
         attempts.add(1, queue, outcome)

@@ -5,7 +5,6 @@ import { type Clock, emptyBytes, equalBytes, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   type AttemptHistory,
-  type AttemptPolicy,
   type Failure,
   firstHistory,
   isCleaningUp,
@@ -37,7 +36,6 @@ import {
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/records.ts'
 import { noteEntry } from '../steps/notes.ts'
-import { warnOfExtraStart } from '../warnings.ts'
 import { adopt, hasScheduleOf, type JobEntry, newEntry, versionedLane } from './job-entry.ts'
 import { JobJournals } from './job-journals.ts'
 import type { JobRows } from './job-rows.ts'
@@ -59,7 +57,7 @@ export interface StateRows
   >
 }
 
-export interface StatesParts<Rows = JobRows> extends AttemptPolicy {
+export interface StatesParts<Rows = JobRows> {
   readonly rows: Rows
   readonly clock: Clock
   readonly random: Random
@@ -244,10 +242,9 @@ export class JobStates<Rows extends StateRows = JobRows> {
       return
     }
     const { history, delayMs } = judgeFailure(entry, failure, {
-      ...this.#parts,
+      random: this.#parts.random,
       nowMs: this.#nowMs,
     })
-    if (delayMs !== undefined && countedStarts(entry, history) >= entry.attempts) warnOfExtraStart()
     const isSuspect = outcome === 'lost' && delayMs === undefined && history.losses > 1
     const hint = `; the job has lost ${history.losses} workers, so it probably crashes or blocks them`
     entry.error = isSuspect
@@ -379,11 +376,6 @@ export class JobStates<Rows extends StateRows = JobRows> {
     if (entry.state === 'waiting') this.#lanes.get(entry.queue)?.add(versionedLane(entry))
     this.#parts.changed(entry, before)
   }
-}
-
-/** The starts after the failures of steps with attempts of their own are no extra ones. */
-function countedStarts({ attempt }: JobEntry, history: AttemptHistory): number {
-  return Math.min(attempt, history.failures + history.excused + history.losses + history.handovers)
 }
 
 function amend(entry: JobEntry, changes: Partial<AttemptHistory>): void {

@@ -2,7 +2,6 @@
 
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { AttemptPolicy } from '../attempt-rules.ts'
 import { stepTermsOf } from '../attempt-rules.ts'
 import type {
   JournalEntry,
@@ -25,7 +24,7 @@ import { emptyJournal, viewOf } from './journal-state.ts'
 import { type ReopeningStore, rowBytes } from './reopening-store.ts'
 import { skipTreeTime } from './tree-time.ts'
 
-export interface JournalCallsParts extends AttemptPolicy {
+export interface JournalCallsParts {
   readonly clock: Clock
   store(): ReopeningStore
   credentialsOf(sender: AgentId): SenderFacts
@@ -103,7 +102,7 @@ export class JournalCalls {
 
   async stepTerms(worker: Reporter, hold: Hold): Promise<StepTerms> {
     const job = this.#parts.store().use((states) => heldBy(states, worker, hold))
-    return stepTermsOf(job, this.#parts)
+    return stepTermsOf(job)
   }
 
   /** The caller has checked the worker's right to that queue. */

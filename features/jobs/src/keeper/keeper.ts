@@ -2,7 +2,7 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { type AttemptPolicy, assessedOutcome } from '../attempt-rules.ts'
+import { assessedOutcome } from '../attempt-rules.ts'
 import {
   isEnd,
   type JobFilter,
@@ -36,7 +36,7 @@ import { Leases, type Registration } from './leases.ts'
 import { ReopeningStore, rowBytes } from './reopening-store.ts'
 import { SweepTimer } from './sweep-timer.ts'
 
-export interface KeeperParts extends AttemptPolicy {
+export interface KeeperParts {
   readonly self: AgentId
   /** Undefined for jobs in memory. */
   readonly path: string | undefined

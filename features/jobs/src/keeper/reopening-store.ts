@@ -8,7 +8,7 @@ import { lentMemoryBytesMax } from '../limits.ts'
 import { JobRows } from './job-rows.ts'
 import { JobStates, type StatesParts } from './job-states.ts'
 
-export interface StoreParts extends Pick<StatesParts, 'changed' | 'countsEveryStart'> {
+export interface StoreParts extends Pick<StatesParts, 'changed'> {
   readonly self: AgentId
   /** Undefined for jobs in memory. */
   readonly path: string | undefined

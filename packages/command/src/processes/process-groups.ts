@@ -19,8 +19,6 @@ export interface Group {
   isBusy(): boolean
   /** Lets descendants outlast `end` if they have a session of their own and do not hold the output. False if one has detached only in part. */
   spareDaemons(): Promise<boolean>
-  /** Whether `spareDaemons` has found one. */
-  hasDaemons(): boolean
   /** Sends TERM, and KILL after the grace. Resolves when neither the command nor a descendant runs. */
   end(): Promise<void>
 }
@@ -60,7 +58,6 @@ export class ProcessGroups implements Disposable {
         graceMs,
         isBusy: () => false,
         spareDaemons: async () => true,
-        hasDaemons: () => false,
         end: async () => {},
       }
     const tree = isWindows ? undefined : new ProcessTree(pid, mark)
@@ -80,7 +77,6 @@ export class ProcessGroups implements Disposable {
       spareDaemons: async () =>
         tree === undefined ||
         (await tree.spareDaemons(() => child.stdout.readable || child.stderr.readable)),
-      hasDaemons: () => tree?.hasDaemons === true,
       end: () => (ending ??= end()),
     }
   }

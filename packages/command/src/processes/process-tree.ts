@@ -64,8 +64,6 @@ interface Process {
 }
 
 export class ProcessTree {
-  /** Whether its last look has found a daemon that it spares. */
-  hasDaemons = false
   readonly #root: number
   readonly #mark: string
   readonly #system: ProcessSystem
@@ -149,9 +147,7 @@ export class ProcessTree {
       const isFirst = parent === undefined || sessionOf(parent) === this.#root
       if (isFirst && this.#writesToSocket(one)) this.#attached.add(sessionOf(one))
     }
-    const attached = members.filter((one) => this.#attached.has(sessionOf(one)))
-    this.hasDaemons = attached.length < members.length
-    return attached
+    return members.filter((one) => this.#attached.has(sessionOf(one)))
   }
 
   /** The pipes of a child of Node.js are sockets. */

@@ -38,7 +38,7 @@ type Ask = (
 /** If the agent does not get its end, the job runs again. */
 export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
   const { door, methods, terms, admission, kept, loss } = parts
-  const { run, self, sharesStacks } = given
+  const { run, sharesStacks } = given
   const fail = (thrown: unknown): never => {
     const error = asJobError(door, thrown)
     if (hasCode(error, 'JOB_UNREACHABLE')) attempt.lose(loss)
@@ -64,7 +64,6 @@ export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
     waits: { parent: currentJob },
     admission,
     kept,
-    self,
     sharesStacks,
     reports,
     tracer: programTracer,

@@ -4,7 +4,6 @@ import { once } from 'node:events'
 import { describeError } from '@myelin/base'
 import type { Environment, Group, ProcessGroups } from '@myelin/command/processes'
 import { reasonLengthMax } from '../../limits.ts'
-import { warnOfKeptDaemon } from '../../warnings.ts'
 import type { jobVariables } from '../names.ts'
 import type { GivenJob } from '../worker-protocol.ts'
 import { outputOf } from './command-output.ts'
@@ -15,8 +14,8 @@ export interface CommandTerms {
   readonly command: readonly string[]
   readonly environment: Environment
   readonly groups: ProcessGroups
-  /** What happens to the daemons of a command that succeeds; by default they stay. With any other they end. */
-  readonly daemons: 'end' | 'keep' | undefined
+  /** Whether the daemons of a command that succeeds end too. Those of any other always do. */
+  readonly endsDaemons: boolean
   /** Gets the standard error of the command. */
   complains(text: string): void
 }
@@ -85,11 +84,10 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     if (isStopped) throw failure ?? signal.reason
     if (code === 0) {
       const result = lines.result()
-      if (terms.daemons !== 'end' && !(await group.spareDaemons()))
+      if (!terms.endsDaemons && !(await group.spareDaemons()))
         terms.complains(
           `a background process of the job ${job.id} is ended; to keep it, start it with: setsid PROGRAM >log 2>&1 &\n`,
         )
-      if (terms.daemons === undefined && group.hasDaemons()) warnOfKeptDaemon()
       return { result }
     }
     if (interruptions.includes(code ?? killer)) parts.interrupted()

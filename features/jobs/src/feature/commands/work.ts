@@ -47,7 +47,6 @@ const ownOptions = {
       'After the exit code 75, wait so long and use no attempt (default: it is a failure).',
   },
   'end-daemons': { kind: 'flag', describes: 'Also end the daemons of a command that succeeds.' },
-  'keep-daemons': { kind: 'flag', describes: 'Spare them, as by default, without a warning.' },
   'wait-for-agent': { kind: 'flag', describes: 'Never start the agent, because a service does.' },
   check: { kind: 'flag', describes: 'Only check the queue name, the options and the program.' },
 } as const satisfies OptionSpecs
@@ -94,8 +93,6 @@ export const work = define({
       min: 0,
       max: retryAfterMsMax,
     })
-    if (own['end-daemons'] && own['keep-daemons'])
-      throw usageError('pass --end-daemons or --keep-daemons, not both')
     checkQueue(queue)
     requireProgram(command[0] ?? '', environment)
     checkOptions('jobs', { at: own.at }, callRules)
@@ -112,7 +109,7 @@ export const work = define({
       command,
       environment,
       groups,
-      daemons: (['end', 'keep'] as const).find((choice) => own[`${choice}-daemons`]),
+      endsDaemons: own['end-daemons'] === true,
       complains,
       output,
       signal,
