@@ -11,8 +11,6 @@ await using agent = await attachAgent({ waitMs: Infinity })
 const worker = agent.jobs.work(research, writeReport, {
   concurrency: 8,
   version,
-  // If a job has steps that this code lacks, it waits, so a renamed step does not run again.
-  onChangedCode: 'wait',
 })
 await worker.ready
 console.log(`working on version ${version}`)

@@ -275,10 +275,7 @@ type JobWorkParams struct {
 	KeepRunsMs  *int64 `json:"keepRunsMs,omitempty"`
 	CleansUp    bool   `json:"cleansUp,omitempty"`
 	SkipsTime   bool   `json:"skipsTime,omitempty"`
-	LegacySteps bool   `json:"legacySteps,omitempty"`
 	Version     int    `json:"version,omitempty"`
-	// It is one of warn, wait.
-	OnChangedCode string `json:"onChangedCode,omitempty"`
 	// How long the program may be silent before its jobs go to other workers.
 	LeaseMs *int64 `json:"leaseMs,omitempty"`
 	// A text of job-export. The worker then replays only that job, runs no step, and ends with an
@@ -561,8 +558,14 @@ type JobStepAnswer struct {
 	// True if the job only cleans up.
 	IsCancelled *bool `json:"isCancelled,omitempty"`
 	// True if an earlier run has sent abandon for this call.
-	IsAbandoned   *bool           `json:"isAbandoned,omitempty"`
-	Order         *int64          `json:"order,omitempty"`
+	IsAbandoned *bool  `json:"isAbandoned,omitempty"`
+	Order       *int64 `json:"order,omitempty"`
+	// That of a stored outcome in the journal.
+	Index *int64 `json:"index,omitempty"`
+	// That of the first stored call that the run has not made.
+	UnreachedIndex *int64 `json:"unreachedIndex,omitempty"`
+	// How long to wait for that call.
+	GraceMs       *int64          `json:"graceMs,omitempty"`
 	Value         json.RawMessage `json:"value,omitempty"`
 	From          string          `json:"from,omitempty"`
 	Code          string          `json:"code,omitempty"`

@@ -16,7 +16,6 @@ import { resultLeaf, taskDigest } from './result-proof.ts'
 import { spanFacts } from './spans.ts'
 import type { Suspension } from './steps/run-journal.ts'
 import { acceptsSender } from './steps/senders.ts'
-import { warnOfKeptRun } from './warnings.ts'
 
 export interface AttemptParts extends HandlerTerms {
   readonly graceMs: number
@@ -25,8 +24,6 @@ export interface AttemptParts extends HandlerTerms {
   readonly admission: Admission
   readonly waits: { readonly parent: { run<Value>(id: string, work: () => Value): Value } }
   readonly kept: KeptRuns
-  /** Undefined if the program has not chosen it, and so may not expect a run to stay in memory. */
-  readonly keepRunsMs?: number | undefined
   /** Set in an agent for the worker of an attached program. It is called instead of `handler`. */
   readonly relay?: ((host: RelayHost) => AttemptRelay) | undefined
   /** Set in an attached program, whose reports go to its agent. */
@@ -205,6 +202,7 @@ export class Attempt implements LeasedAttempt {
       reports: this.#reports,
       startMs: this.#startMs,
       trace: this.#span.trace,
+      sleepDelayMs: () => this.#parts.kept.sleepDelays.of(this.id),
       interrupt: (outcome, reason) => this.interrupt(outcome, reason),
       suspend: (suspension) => {
         if (!this.#isRunning || this.#aborted !== undefined) return
@@ -225,7 +223,6 @@ export class Attempt implements LeasedAttempt {
     const kept = this.#parts.kept.take(this.#lease)
     const isReady = kept !== undefined && (await kept.isStored) && (await kept.run.prepare(host))
     if (isReady && this.#aborted === undefined && !kept.run.isAborted) {
-      if (this.#parts.keepRunsMs === undefined) warnOfKeptRun()
       this.#handler = kept.run
       return this.#parts.waits.parent.run(this.id, () => kept.run.resume(host))
     }
@@ -258,7 +255,8 @@ export class Attempt implements LeasedAttempt {
     return { ...failure, error: advised, ...(verdict.isLast && { outcome: 'refused' }) }
   }
 
-  #suspend({ sleep, remark, failure, isResumable }: Suspension): void {
+  #suspend({ sleep, remark, failure, isMisfit = false, isResumable }: Suspension): void {
+    const { clock, logger, kept } = this.#parts
     const run = this.#handler as HandlerRun
     this.#isRunning = false
     this.#timer?.cancel()
@@ -268,7 +266,13 @@ export class Attempt implements LeasedAttempt {
         : this.#failureOf(failure, failure.cause)
     const reporting = this.#report({ ...ending, sleep })
     this.#aborted = { reason: undefined }
-    if (isResumable) this.#parts.kept.add(this.#lease, run, reporting)
+    const startMs = clock.monotonicMs()
+    const early = { lease: this.#lease, isStored: reporting, isMisfit, logger }
+    if (!sleep.isRetry)
+      run.whenGoingOn(
+        () => void kept.sleepDelays.wake({ ...early, sleptMs: clock.monotonicMs() - startMs }),
+      )
+    if (isResumable) kept.add(this.#lease, run, reporting)
     else run.drop()
     this.#vacate()
   }

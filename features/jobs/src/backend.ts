@@ -289,6 +289,8 @@ export interface Lease extends Assignment {
   readonly isTrial?: boolean | undefined
   /** See `skipTreeTime`. It also works after the attempt. */
   readonly skipTree?: (() => Promise<string | undefined>) | undefined
+  /** Ends the sleep of the attempt with this fence. False if the job is not in that sleep. It holds no reference to the attempt. */
+  readonly wake?: ((hold: Pick<Assignment, 'id' | 'fence'>) => Promise<boolean>) | undefined
   /** Asks about a sender that this agent does not know. */
   readonly standingOf?: ((sender: AgentId) => Promise<SenderStanding>) | undefined
   /** Set in an attached program, whose agent decides if the message of a sender counts. */

@@ -86,6 +86,10 @@ export function deadJob(id: string, reason: string | undefined): JobError {
   return jobError('JOB_DEAD', `the job ${id} has failed: ${reason}`)
 }
 
+export function asleep(id: string): JobError {
+  return jobError('JOB_ASLEEP', `the job ${id} has gone to sleep`)
+}
+
 export function lostLease(id: string): JobError {
   return jobError('JOB_LOST', `the lease of the job ${id} has ended, and another attempt may run`)
 }

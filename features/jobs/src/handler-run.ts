@@ -4,7 +4,7 @@ import { getEventListeners } from 'node:events'
 import { equalBytes, type Tracer } from '@myelin/base'
 import type { Contract } from '@myelin/base/contracts'
 import { Refusal } from '@myelin/fabric'
-import { hasCode, jobError } from './errors.ts'
+import { asleep, hasCode } from './errors.ts'
 import type { RunningJob } from './handler.ts'
 import { isParts, type PartSink, streamParts } from './part-stream.ts'
 import { checkBy, parsedBy, refusal } from './queue-contracts.ts'
@@ -14,7 +14,6 @@ import type { RunHost, RunTerms } from './steps/run-journal.ts'
 import { currentStep } from './steps/step-execution.ts'
 import { stepMethods } from './steps/step-methods.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
-import { warnOfUnawaitedCall } from './warnings.ts'
 
 /** What a handler needs whose program runs the steps itself. */
 export interface Door {
@@ -22,8 +21,6 @@ export interface Door {
   /** Called when the run goes to sleep and stays in memory, and when it goes on. */
   onSleep?: () => void
   onWake?: () => void
-  /** Called in place of a warning in this process. */
-  onChange?: (text: string) => void
 }
 
 export interface HandlerTerms extends RunTerms {
@@ -38,6 +35,8 @@ export interface HandlerTerms extends RunTerms {
 export type RunEnd = { readonly result: Uint8Array } | { readonly error: unknown }
 
 export interface HandlerHost extends RunHost {
+  /** See `SleepDelays`. */
+  sleepDelayMs(): number
   /** Called when the handler has ended, and its steps are stored. */
   ended(end: RunEnd): void
 }
@@ -51,7 +50,12 @@ export class HandlerRun {
   #stop: AbortController | undefined
   #aborted: { readonly reason: unknown } | undefined
   #cancellation: unknown
+  #hasReturned = false
   #hasEnded = false
+  /** Set during a sleep, until the handler goes on by itself. */
+  #onGoingOn: (() => void) | undefined
+  /** Set in the turn in which a sleep has aborted the signal. */
+  #isUnwinding = false
   /** While it sleeps in memory: the number of its parts. */
   #asleep: { readonly parts: number } | undefined
   /** Whether code outside of steps has read what differs between attempts, or listens to the signal. */
@@ -86,13 +90,16 @@ export class HandlerRun {
         (result): RunEnd => ({ result }),
         (error: unknown): RunEnd => ({ error }),
       )
-    this.#act()
-    if ('error' in end && end.error instanceof Refusal && !this.isAborted)
-      await this.#replay?.checkRefusal(end.error.message)
+    if ('error' in end) this.#return(end.error)
+    if ('error' in end && end.error instanceof Refusal && !this.isAborted) {
+      await this.#steps?.catchUp()
+      if (!this.isAborted) await this.#replay?.checkRefusal(end.error.message)
+    }
     // Steps beside the one that has failed are paid for, so they are stored.
     if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
     this.#hasEnded = true
     this.#replay?.stopWatching()
+    this.#steps?.stop()
     this.#host.ended(end)
   }
 
@@ -111,7 +118,21 @@ export class HandlerRun {
 
   /** Its job sleeps, and the run is over. */
   drop(): void {
-    this.abort(jobError('JOB_ASLEEP', `the job ${this.#host.lease.id} has gone to sleep`))
+    const { clock } = this.#terms
+    if (this.#stop !== undefined && !this.isAborted) {
+      const unwound = (): void => {
+        this.#isUnwinding = false
+      }
+      this.#isUnwinding = true
+      if (clock.deferLast === undefined) clock.setTimer(0, unwound)
+      else clock.deferLast(unwound)
+    }
+    this.abort(asleep(this.#host.lease.id))
+  }
+
+  /** Its job goes to sleep. A program at the door unwinds its handler then, so that cannot go on. */
+  whenGoingOn(callback: () => void): void {
+    if (this.#terms.decode === undefined && !this.#hasReturned) this.#onGoingOn = callback
   }
 
   /** Its job sleeps, and the run may go on. */
@@ -135,6 +156,7 @@ export class HandlerRun {
     host.reports.continueAt(this.#asleep?.parts ?? 0)
     this.#host = host
     this.#asleep = undefined
+    this.#onGoingOn = undefined
     this.#steps?.resume()
     this.#door.onWake?.()
   }
@@ -148,9 +170,10 @@ export class HandlerRun {
       Object.assign(job, { input: await parsedBy(contract, ['input', job.input], refusal) })
     const returned = await (decode ? handler(job, this.#door) : handler(job))
     const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
-    this.#act()
-    this.#steps?.checkReturn()
-    if (this.#replay !== undefined && !this.#steps?.isRetrying) await this.#replay.checkEnd()
+    this.#return()
+    if (this.#steps !== undefined) await this.#steps.finish()
+    if (this.#replay !== undefined && !this.isAborted && !this.#steps?.isRetrying)
+      await this.#replay.checkEnd()
     const result = encodeOrRefuse('result', value)
     if (contract !== undefined && !this.#steps?.isRetrying)
       await checkBy(contract, ['output', result], refusal)
@@ -161,8 +184,18 @@ export class HandlerRun {
   }
 
   /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */
-  #act(): void {
+  #act(error?: unknown): void {
+    const callback = this.#onGoingOn
+    // A handler that awaits a wait and its signal together ends at each sleep.
+    const isAborted = this.#isUnwinding || [error, Object(error).cause].some(isSleep)
+    this.#onGoingOn = undefined
+    if (!(isAborted && this.#steps?.isAwaiting)) callback?.()
     if (this.#asleep !== undefined) this.drop()
+  }
+
+  #return(error?: unknown): void {
+    this.#act(error)
+    this.#hasReturned = true
   }
 
   #describe(): RunningJob {
@@ -224,10 +257,11 @@ export class HandlerRun {
   }
 
   #save(value: unknown): Promise<void> {
-    this.#act()
+    // A timer beside a wait may save checkpoints, so this does not wake the job.
+    if (this.#asleep !== undefined) this.drop()
     const { lease, reports } = this.#host
     void this.#replay?.storeCaught()
-    if (this.#terms.onChangedCode === 'wait') this.#openReplay().noteCheckpoint()
+    if (!this.isAborted && !this.#hasEnded) this.#replayOf().noteCheckpoint()
     const saving = (async () => await reports.save(encodeValue('checkpoint', value)))()
     // A handler may leave the promise alone. The loss of its lease must not end the process then.
     saving.catch((error: unknown) => {
@@ -260,11 +294,11 @@ export class HandlerRun {
 
   #openReplay(): Replay {
     this.#act()
-    this.#replay ??= new Replay(
-      this.#terms,
-      this.#host,
-      this.#terms.decode && ((text) => this.#door.onChange?.(text)),
-    )
+    return this.#replayOf()
+  }
+
+  #replayOf(): Replay {
+    this.#replay ??= new Replay(this.#terms, this.#host)
     return this.#replay
   }
 
@@ -276,8 +310,7 @@ export class HandlerRun {
       clock: this.#terms.clock,
       tracer: this.#terms.tracer,
       trace: () => this.#host.trace,
-      // A worker that cleans up was written for the current rules.
-      legacySteps: this.#terms.legacySteps ?? (this.#terms.cleansUp ? false : undefined),
+      sleepDelayMs: () => this.#host.sleepDelayMs(),
       isResumable: () => {
         const listeners =
           this.#hasListened && this.#stop ? getEventListeners(this.#stop.signal, 'abort') : []
@@ -288,10 +321,16 @@ export class HandlerRun {
         this.#stop?.abort(reason)
       },
     })
-    if (this.#hasEnded && this.#aborted === undefined) warnOfUnawaitedCall()
+    const { logger, queue } = this.#terms
+    if (this.#hasEnded && !this.isAborted)
+      logger.log('warn', 'job-call-after-end', { queue, job: this.#host.lease.id })
     if (this.#aborted !== undefined || this.#hasEnded) this.#steps.stop(this.#aborted?.reason)
     return this.#steps
   }
+}
+
+function isSleep(error: unknown): boolean {
+  return hasCode(error, 'JOB_ASLEEP')
 }
 
 export function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {

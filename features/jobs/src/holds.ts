@@ -17,6 +17,7 @@ export interface HoldCalls {
   readonly checkChild?: Lease['checkChild']
   readonly admits?: Lease['admits']
   readonly mayTrace?: Lease['mayTrace']
+  readonly wake?: Lease['wake']
   standingOf?(hold: Hold, sender: AgentId): Promise<SenderStanding>
   skipTree?(id: string): Promise<string | undefined>
   report(hold: Hold, report: Report): Promise<void>
@@ -74,6 +75,7 @@ export class Holds {
       checkChild: calls.checkChild,
       admits: calls.admits,
       mayTrace: calls.mayTrace,
+      wake: calls.wake,
       standingOf: async (sender) => (await calls.standingOf?.({ id, fence }, sender)) ?? 'unknown',
       skipTree: async () => await calls.skipTree?.(id),
       report,

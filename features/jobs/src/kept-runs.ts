@@ -4,6 +4,7 @@ import type { Clock, Timer } from '@myelin/base'
 import type { Lease } from './backend.ts'
 import type { HandlerRun } from './handler-run.ts'
 import { keptBytesMax, keptRunsMax } from './limits.ts'
+import { SleepDelays } from './sleep-delays.ts'
 
 interface Kept {
   readonly run: HandlerRun
@@ -16,6 +17,7 @@ interface Kept {
 type Named = Pick<Lease, 'id' | 'from'>
 
 export class KeptRuns {
+  readonly sleepDelays: SleepDelays
   readonly #clock: Clock
   #keepMs: number
   /** The one that has slept longest comes first. */
@@ -23,6 +25,7 @@ export class KeptRuns {
   #bytes = 0
 
   constructor(clock: Clock, keepMs: number) {
+    this.sleepDelays = new SleepDelays(clock)
     this.#clock = clock
     this.#keepMs = keepMs
   }

@@ -118,6 +118,16 @@ export const firstVersion = 1
 export const versionMax = 2 ** 31 - 1
 /** The first and the longest time after which a job whose code has changed tries a worker again, in ms. */
 export const changedCodeMs = { first: second, max: 60 * second } as const
+/**
+ * How long a replay waits for a stored call that its handler has not come to, in ms. It holds a slot meanwhile,
+ * so a job that already asks about changed code gets less.
+ */
+export const replayGraceMs = { first: 3 * second, again: 250 } as const
+/** What a job stays awake beyond the time that its handler has awaited something else, in ms. */
+export const sleepSlackMs = { min: second, max: 60 * second } as const
+/** The jobs for which a worker remembers that time, and its tries to wake one. */
+export const sleepDelaysMax = 10_000
+export const wakeTriesMax = 8
 /** The stored calls that a report of changed code names. It counts the others. */
 export const namedCallsMax = 5
 /** The choices of one wait. Each is as long as a name. */

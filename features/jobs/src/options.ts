@@ -74,18 +74,8 @@ export interface WorkOptions extends PlaceOptions {
   readonly cleansUp?: boolean | undefined
   /** New jobs go to the highest version among the workers, and stay with it from their first step or wait. The default is 1. */
   readonly version?: number | undefined
-  /**
-   * What a job does whose stored steps the handler no longer comes to. With `'wait'`, it waits for a
-   * person or for a worker whose code fits. The default, `'warn'`, reports that and continues.
-   */
-  readonly onChangedCode?: 'warn' | 'wait' | undefined
   /** For tests: sleeps, timeouts and the delays of steps end at once when a job has nothing else to do. */
   readonly skipsTime?: boolean | undefined
-  /**
-   * True gives steps the rules of the first build of 0.3.0 (docs/reference/stability.md). False gives
-   * the current rules, as the default does, but without the warnings about their differences.
-   */
-  readonly legacySteps?: boolean | undefined
 }
 
 export interface ListOptions extends PlaceOptions, WaitOptions, JobQuery {
@@ -268,9 +258,7 @@ export const workRules: OptionRules<WorkOptions> = {
   keepRunsMs: span,
   cleansUp: optional(is.flag, false),
   skipsTime: optional(is.flag, false),
-  legacySteps: is.flag,
   version,
-  onChangedCode: is.oneOf('warn', 'wait'),
 }
 
 export const listRules: OptionRules<ListOptions> = {

@@ -22,10 +22,6 @@ export function workTerms(
   const queue = contract?.name ?? (given as string)
   checkQueue(queue)
   checkOptions('jobs.work', options, workRules)
-  if (options.legacySteps && options.cleansUp)
-    throw jobError('JOB_INPUT', 'a worker with legacySteps cannot have cleansUp')
-  if (options.legacySteps && options.onChangedCode === 'wait')
-    throw jobError('JOB_INPUT', 'a worker with legacySteps cannot wait for changed code')
   if (typeof handler !== 'function') throw jobError('JOB_INPUT', 'the handler must be a function')
   return { queue, contract, handler: handler as JobHandler, options }
 }

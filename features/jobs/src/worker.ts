@@ -11,7 +11,7 @@ import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
 import { closed, jobError } from './errors.ts'
 import { KeptRuns } from './kept-runs.ts'
-import { farewellMs, keepRunsMsDefault, reservationMs } from './limits.ts'
+import { farewellMs, reservationMs } from './limits.ts'
 import { TreeSkipper } from './tree-skipper.ts'
 import { FailureStreak } from './worker-choice.ts'
 
@@ -19,6 +19,7 @@ export interface WorkerParts extends Omit<AttemptParts, 'vacated' | 'ended' | 'k
   readonly waits: ChildWaits
   readonly number: number
   readonly version?: number | undefined
+  readonly keepRunsMs: number
   ended(outcome: AttemptOutcome, durationMs: number): void
 }
 
@@ -65,7 +66,7 @@ export class QueueWorker implements Consumer {
     this.#skipper = parts.skipsTime ? new TreeSkipper(parts.clock) : undefined
     this.#parts = {
       ...parts,
-      kept: new KeptRuns(parts.clock, parts.keepRunsMs ?? keepRunsMsDefault),
+      kept: new KeptRuns(parts.clock, parts.keepRunsMs),
       vacated: () => {
         this.#running -= 1
         this.#allot()

@@ -156,6 +156,7 @@ for (const cause of ['waits for a child', 'has a keeper that accepts no report']
       queue: 'q',
       concurrency: 2,
       number: 0,
+      keepRunsMs: 0,
       graceMs: 0,
       sharesStacks: false,
       mayAnswer: async () => false,

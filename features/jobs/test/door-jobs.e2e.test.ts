@@ -99,6 +99,29 @@ test('a program yields parts, saves a checkpoint, fails and goes on from there',
   assert.equal((await program.call('job-queues', {})).queues[0].done, 1)
 })
 
+test('a program without isLive gets no new step while its code does not fit', async () => {
+  await using world = await openDoorWorld()
+  const program = sorting(await world.program())
+  const work = await program.work()
+  const { id } = await program.call('job-submit', { queue: 'q', backoffMs: 0 })
+  const step = (run: number, action: string, name: string) =>
+    program.call('job-step', { run, action, name })
+  const first = await work.next()
+  assert.deepEqual(await step(first.run, 'begin', 'pay'), {})
+  await step(first.run, 'finish', 'pay')
+  await program.call('job-finish', { run: first.run, error: 'a crash' })
+
+  const second = await work.next()
+  const early = step(second.run, 'begin', 'ship')
+  assert.equal((await step(second.run, 'begin', 'pay')).order, 1)
+  assert.deepEqual(await early, {})
+  await program.call('job-finish', { run: second.run, error: 'a crash' })
+
+  await assert.rejects(step((await work.next()).run, 'begin', 'charge'), { code: 'JOB_ASLEEP' })
+  const errorOf = async () => (await program.call('job-status', { id })).error
+  await eventually(async () => /its code has changed/.test(await errorOf()))
+})
+
 test('floats of a program stay floats, and are numbers for TypeScript', async () => {
   await using world = await openDoorWorld()
   const program = sorting(await world.program())

@@ -3,7 +3,7 @@
 // is charged twice, no job is dead, every order has ended, and a real collector has one trace for each.
 //
 //   npm run lab -- deploys
-//     --unsafe-rename   deploy the renamed step without a version and without onChangedCode; the run has to fail
+//     --unsafe-rename   deploy the renamed step without a version; the run has to fail
 //
 // It needs Linux, with ip and unshare, and the tools from: npm run install:servers -- --build --collector
 // The logs, the charges and the spans of a run that fails are kept.

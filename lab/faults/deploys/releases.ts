@@ -30,10 +30,9 @@ export async function charge(customer, key) {
 }
 `
 
-/** With `isUnsafe`, the renamed step gets no version, and no worker has `onChangedCode`. */
+/** With `isUnsafe`, the renamed step gets no version. */
 export function releases(isUnsafe: boolean): readonly [Release, ...Release[]] {
-  const first: Edit[] = isUnsafe ? [['worker.ts', "onChangedCode: 'wait',", '']] : []
-  const second: Edit[] = [...first, ['workflow.ts', 'List ten topics', 'List ten short topics']]
+  const second: Edit[] = [['workflow.ts', 'List ten topics', 'List ten short topics']]
   const version = isUnsafe ? 1 : 2
   const third: Edit[] = [
     ...second,
@@ -44,7 +43,7 @@ export function releases(isUnsafe: boolean): readonly [Release, ...Release[]] {
   const last = "return { outcome: 'delivered'"
   const added = `await job.step('archive', () => answer.length)\n  ${last}`
   return [
-    { change: 'the example', version: 1, edits: first },
+    { change: 'the example', version: 1, edits: [] },
     { change: 'a changed step', version: 1, edits: second },
     { change: 'a renamed step', version, edits: third },
     { change: 'an added step', version, edits: [...third, ['workflow.ts', last, added]] },

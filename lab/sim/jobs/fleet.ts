@@ -139,6 +139,7 @@ export class Fleet {
       queue,
       concurrency,
       number: 0,
+      keepRunsMs: 0,
       graceMs: 5000,
       clock,
       logger: silentLogger,

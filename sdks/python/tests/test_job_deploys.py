@@ -2,7 +2,6 @@
 
 import asyncio
 import importlib.util
-import logging
 import unittest
 
 import myelin
@@ -45,26 +44,11 @@ class Deploys(JobCase):
                 await asyncio.sleep(0.01)
         return waits[0]
 
-    async def test_a_renamed_step_is_reported_before_it_runs(self):
-        logging.disable(logging.NOTSET)
-        self.addCleanup(logging.disable, logging.ERROR)
-        for kind in range(2):
-            paid = []
-            job = await self.paid(paying("pay", paid)[kind])
-            with self.assertLogs("myelin", "WARNING") as logs:
-                await self.jobs.work(self.queue, paying("charge", logs.output)[kind])
-                await job.send("delivered")
-                await job.result(PATIENCE)
-            # The agent of this program logs it too.
-            warning, *rest = [line for line in logs.output if "myelin.agent" not in line]
-            self.assertRegex(warning, 'would begin "charge" .* "pay".*on_changed_code')
-            self.assertEqual(rest, ["charge"])
-
     async def test_a_job_waits_for_a_person_or_for_code_that_fits(self):
         for kind, choice in ((0, "continue"), (1, None)):
             paid = []
             job = await self.paid(paying("pay", paid)[kind])
-            changed = await self.jobs.work(self.queue, paying("charge", paid)[kind], on_changed_code="wait")
+            changed = await self.jobs.work(self.queue, paying("charge", paid)[kind])
             await job.send("delivered")
             wait = await self.question(job)
             self.assertEqual((wait.choices, paid), (("continue", "fail"), ["pay"]))
@@ -79,7 +63,7 @@ class Deploys(JobCase):
 
     async def test_a_call_of_another_kind_lets_the_job_wait_too(self):
         job = await self.paid(paying("pay", [])[0])
-        await self.jobs.work(self.queue, lambda job: job.sleep("pay", 0), on_changed_code="wait")
+        await self.jobs.work(self.queue, lambda job: job.sleep("pay", 0))
         await job.send("delivered")
         await job.answer(await self.question(job), "fail")
         await self.fails("JOB_DEAD", job.result(PATIENCE), "was stored as a step")
@@ -138,7 +122,7 @@ class Contracts(JobCase):
 
     async def test_a_stricter_contract_lets_a_job_that_has_begun_wait(self):
         job = await Deploys.paid(self, paying("pay", [])[0])
-        await self.jobs.work(myelin.contract(self.queue, input=Order), print, on_changed_code="wait")
+        await self.jobs.work(myelin.contract(self.queue, input=Order), print)
         await job.send("delivered")
         self.assertIn("does not fit its contract", (await Deploys.question(self, job)).question)
         await self.fails("JOB_DEAD", (await self.jobs.submit(self.queue, 7)).result(PATIENCE))

@@ -212,10 +212,10 @@ class Idioms(JobCase):
         runs = []
 
         async def handler(job):
-            runs.append(1)
+            runs.append(job.id)
             approval = asyncio.create_task(job.receive("approval"))
             await job.step("work", int)
-            if len(runs) % 2:
+            if runs.count(job.id) == 1:
                 approval.cancel()
                 await job.receive("go")
             await asyncio.wait([approval])
@@ -224,7 +224,8 @@ class Idioms(JobCase):
             job = await self.run_job(form)
             await self.asleep(job, "go")
             await job.send("go")
-            await self.fails("JOB_DEAD", job.result(PATIENCE), 'has cancelled the wait "approval"')
+            await self.asleep(job, "myelin: changed code 1")
+            self.assertIn('has cancelled the wait "approval"', (await job.status()).error)
 
     async def test_gathered_plain_functions_run_in_the_loop_of_their_handler(self):
         async def handler(job):
@@ -239,7 +240,7 @@ class Idioms(JobCase):
     async def test_each_of_them_is_stored_before_the_next_begins(self):
         async def handler(job):
             def count():
-                return len(self.blocking.jobs.get(job.id).history())
+                return self.blocking.jobs.get(job.id).status().steps
 
             return await asyncio.gather(*(job.step(f"step {at}", count) for at in range(5)))
 

@@ -28,10 +28,18 @@ def plain_handler(events, before=lambda job: None):
 
 
 class KeptRuns(JobCase):
+    async def run_job(self, handler):
+        return await self.run_with({"keep_runs": 30}, handler)
+
     async def wake(self, job):
         await self.asleep(job, "go")
         await job.send("go", "woke")
         await job.result(PATIENCE)
+
+    async def test_no_run_stays_in_memory_unless_its_worker_asks(self):
+        events = []
+        await self.asleep(await self.run_with({}, plain_handler(events)), "go")
+        await self.until(lambda: events == ["began", "unwound"])
 
     async def test_a_long_run_goes_on_where_it_was_and_leaves_its_slot_meanwhile(self):
         events = []

@@ -33,7 +33,7 @@ class LongAgents(JobCase):
         result = asyncio.create_task(job.result())
         result.add_done_callback(lambda _: deploys.put_nowait(None))
         while not result.done():
-            worker = await self.jobs.work(self.queue, agent)
+            worker = await self.jobs.work(self.queue, agent, keep_runs=30)
             await deploys.get()
             await worker.aclose(0)
         self.assertEqual(result.result(), [*range(TURNS)])

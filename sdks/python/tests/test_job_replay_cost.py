@@ -30,7 +30,7 @@ class ReplayCost(JobCase):
             turns.clear()
             before = seconds()
             for _ in range(times):
-                await (await self.run_job(handler, length)).result()
+                await (await self.run_with({"keep_runs": 30}, handler, length)).result()
             return len(turns) / times, (seconds() - before) / times
 
         for handler in both(steps):

@@ -77,7 +77,7 @@ test('a person lets a job go on whose code has changed', inChromium, async (t) =
   const job = await jobs.submit('order', 0, { idempotencyKey: 'order-4711' })
   await reaches(job, 'delayed')
   await old.close()
-  jobs.work('order', paying('charge'), { onChangedCode: 'wait' })
+  jobs.work('order', paying('charge'))
   await job.send('delivered')
   const page = await openDashboard(await openBrowser(t), machine)
   const button = page.getByRole('button', { name: /^continue/ })

@@ -17,7 +17,7 @@ import * as limits from './limits.ts'
 import type { Maintenance, Member } from './maintenance.ts'
 import { PickLoop } from './pick-loop.ts'
 import type { Found } from './record-store.ts'
-import { runServices, treeStore } from './run-services.ts'
+import { runServices, treeStore, waking } from './run-services.ts'
 import type { RegistryView } from './worker-registry.ts'
 import { WorkerStanding } from './worker-standing.ts'
 
@@ -345,6 +345,7 @@ export class BrokerSource implements JobSource, Member {
       report,
       entries: (_, index) => run.entries(index).catch(ended),
       services: () => runServices(run, this.#parts),
+      wake: waking(records),
       skipTree: (id) => skipTreeTime(treeStore(records), id),
       checkChild: (child) =>
         checkChild(found.record.entry, child, (agent, atMs) =>

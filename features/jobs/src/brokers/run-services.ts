@@ -1,6 +1,7 @@
 // What the steps of a running attempt ask at a broker, where no keeper answers.
 
 import { stepTermsOf } from '../attempt-rules.ts'
+import type { Lease } from '../backend.ts'
 import type { StepServices } from '../journal.ts'
 import { viewOf } from '../keeper/journal-state.ts'
 import type { TreeStore } from '../keeper/tree-time.ts'
@@ -31,6 +32,22 @@ export function runServices(run: BrokerRun, parts: ServiceParts): StepServices {
     },
     stepTerms: async () => stepTermsOf(run.found.record.entry),
     takeStart: (limit) => rates.takeStart(limit).catch(rethrow),
+  }
+}
+
+export function waking(records: RecordStore): NonNullable<Lease['wake']> {
+  return async ({ id, fence }) => {
+    let isWoken = false
+    try {
+      const found = await records.get(records.nameOf(id))
+      if (found !== undefined)
+        await records.change(found, ({ states, entry }) => {
+          isWoken = states.journals.wake(entry, fence)
+        })
+      return isWoken
+    } catch (error) {
+      throw passing(error)
+    }
   }
 }
 

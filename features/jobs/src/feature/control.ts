@@ -118,7 +118,8 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
     return { deleted: 1 }
   },
-  'job-work': async ({ queue, isExact: __, replays = false, replayOf, ...given }, call) => {
+  'job-work': async ({ queue, isExact: __, replays = false, replayOf, ...sent }, call) => {
+    const { onChangedCode: _changed, legacySteps: _legacy, ...given } = sent
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
@@ -154,6 +155,9 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     return {}
   },
   'job-lease': (query, call) => relayOf(query.run, call).ask(query, call.signal),
+  'job-wake': async ({ worker, from, ...hold }, call) => ({
+    isWoken: await workerOf(worker, call).wake(from, hold),
+  }),
   'job-beat': ({ worker, mayBlock = false }, call) => {
     workerOf(worker, call).beat(mayBlock)
     return {}

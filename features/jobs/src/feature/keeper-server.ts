@@ -190,6 +190,7 @@ export class KeeperServer {
     rpc.serve(workerCalls.skipTree, (id) =>
       served().keeper.journals.skipTree(id, (queue) => this.#may(agent, workType, queue)),
     )
+    rpc.serve(workerCalls.wake, (hold) => served().keeper.journals.wake(served().link, hold))
     rpc.serve(beat, () => {})
     const lose = (loss: Loss) =>
       serving?.registration.close(alive.wasFrozen() ? keeperWasAway : loss)

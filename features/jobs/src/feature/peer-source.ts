@@ -66,6 +66,7 @@ export class PeerSource implements JobSource {
           isUnknownCall(error) ? 'unknown' : Promise.reject(error),
         ),
       mayTrace: () => parts.host.fabric.mayTrace(parts.keeper),
+      wake: (hold) => this.#call(workerCalls.wake, hold),
       skipTree: (id) => this.#call(workerCalls.skipTree, id),
       report: ({ id, fence }, report) => this.#call(workerCalls.report, { id, fence, report }),
       pipeline: (hold, report) => this.#pipeline(hold, report),

@@ -55,9 +55,23 @@ export async function takeStep(
   values: CallValues,
 ): Promise<StepAnswer> {
   const { action, name = '', isLive } = asked
-  if (action === 'due') return { due: replay.due(), isCancelled: replay.isCancelled }
+  if (action === 'due') {
+    replay.stayAwake()
+    return { due: replay.due(), isCancelled: replay.isCancelled }
+  }
   const decision = await actions[action](replay, asked, values.packed('value'))
   if (decision === undefined || (typeof decision === 'string' && !isLive)) return {}
+  const { index: unreachedIndex, graceMs } = replay.unreached ?? {}
+  const answer = answerTo(decision, { replay, name, values })
+  return unreachedIndex === undefined
+    ? answer
+    : { ...answer, index: replay.indexOf(name), unreachedIndex, graceMs }
+}
+
+function answerTo(
+  decision: Decision,
+  { replay, name, values }: { replay: Replay; name: string; values: CallValues },
+): StepAnswer {
   if (decision === 'open') return { isOpen: true }
   if (decision === 'run') return { attempt: replay.steps.attemptOf(name) }
   const { order, from, fault, isRefusal, output } = decision

@@ -3,11 +3,13 @@
 import type { Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
 import type { RelayHost } from '../attempt-relay.ts'
+import type { Lease } from '../backend.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
 import type { Door } from '../handler-run.ts'
 import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
+import type { Hold } from '../rpc/records.ts'
 import type { Trial } from '../trial.ts'
 import type { ValueKind } from '../values.ts'
 import type { Jobs } from './agent-jobs.ts'
@@ -34,9 +36,6 @@ interface Terms {
 /** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
 const looksPerLease = 4
 
-/** A program unwinds a run when it is dropped, so a run in memory holds what its handler has locked. */
-const keepRunsMsDefault = 30_000
-
 /** The workers and runs of one connection by their numbers. */
 export const programOf = perConnection(() => ({
   workers: new Map<number, ProgramWorker>(),
@@ -62,6 +61,8 @@ export class ProgramWorker {
   readonly #news: WorkNews[] = []
   /** The runs that the program has not finished, each with the way to abort it. */
   readonly #runs = new Map<ProgramRun | RelayedAttempt, (reason: JobError) => void>()
+  /** How to wake the jobs that have come from each agent. */
+  readonly #wakes = new Map<string, Lease['wake']>()
   /** Undefined while the program is silent. */
   #started: Promise<StartedWorker> | undefined
   #timer: Timer | undefined
@@ -102,6 +103,10 @@ export class ProgramWorker {
       this.#start().catch((failure: unknown) => this.#stop({ failure }))
   }
 
+  async wake(from: string, hold: Hold): Promise<boolean> {
+    return (await this.#wakes.get(from)?.(hold)) === true
+  }
+
   async drain(drainMs: number | undefined): Promise<void> {
     this.#isClosing = true
     await this.#close(drainMs ?? drainMsDefault, { isFixed: drainMs !== undefined })
@@ -113,7 +118,8 @@ export class ProgramWorker {
     const started = this.#jobs.startWorker(
       queue,
       (job, door) => this.#handle(job, door as Door),
-      { ...options, keepRunsMs: options.keepRunsMs ?? keepRunsMsDefault },
+      // A program unwinds a run only when it is dropped, so one in memory holds what its handler has locked.
+      { ...options, keepRunsMs: options.keepRunsMs ?? 0 },
       {
         program: this.#own,
         trial,
@@ -144,7 +150,6 @@ export class ProgramWorker {
     const number = nextNumber(this.#call.host)
     const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
     door.onSleep = () => this.#say({ kind: 'asleep', run: number })
-    door.onChange = (message) => this.#say({ kind: 'changed', run: number, message })
     door.onWake = () =>
       this.#say({
         kind: 'awake',
@@ -189,6 +194,7 @@ export class ProgramWorker {
     })
     this.#runs.set(relay, (reason) => relay.abort(reason))
     this.#own.relays.set(run, relay)
+    this.#wakes.set(host.lease.from, host.lease.wake)
     const terms = { sharesStacks: settings.jobs.sharesStacks }
     this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()), ...terms })
     return relay

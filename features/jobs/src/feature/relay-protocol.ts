@@ -22,7 +22,7 @@ import { interruptions } from '../attempt-relay.ts'
 import type { Assignment } from '../backend.ts'
 import { entryKinds } from '../journal.ts'
 import * as limits from '../limits.ts'
-import { queueRule, span, stepName } from '../options.ts'
+import { idRule, queueRule, span, stepName } from '../options.ts'
 
 /** An attempt, as the channel of `job-work` gives it to a program that has passed `replays`. */
 export interface RelayedLease {
@@ -122,6 +122,13 @@ export const relayMethods = {
     caller: 'whole',
     params: query,
     result: leaseAnswer,
+  },
+  'job-wake': {
+    describes: 'Ends the sleep of a run whose handler has gone on by itself.',
+    isInternal: true,
+    caller: 'whole',
+    params: { worker: count, from: agentId, id: idRule, fence: count },
+    result: record({ isWoken: flag }),
   },
 } as const satisfies MethodDeclarations
 

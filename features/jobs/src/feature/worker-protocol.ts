@@ -100,6 +100,9 @@ const stepAnswer = record(
     isCancelled: about('True if the job only cleans up.', flag),
     isAbandoned: about('True if an earlier run has sent `abandon` for this call.', flag),
     order: count,
+    index: about('That of a stored outcome in the journal.', count),
+    unreachedIndex: about('That of the first stored call that the run has not made.', count),
+    graceMs: about('How long to wait for that call.', count),
     value,
     from: agentId,
     code: anyText,
@@ -120,7 +123,6 @@ export type WorkNews =
   | GivenJob
   | RelayedLease
   | { readonly kind: 'news' | 'asleep'; readonly run: number }
-  | { readonly kind: 'changed'; readonly run: number; readonly message: string }
   | ({ readonly kind: 'awake'; readonly run: number } & Pick<
       RunningJob,
       'attempt' | 'fence' | 'trace'
@@ -142,7 +144,9 @@ export const workerMethods = {
     params: {
       ...deferred({ queue: queueRule }),
       ...optionsOf<WorkOptions>(workRules),
-      ...deferred({ legacySteps: option }),
+      /** Clients of 0.4.0 pass these on. They have no effect. */
+      legacySteps: internal(value),
+      onChangedCode: internal(value),
       leaseMs: about(
         'How long the program may be silent before its jobs go to other workers.',
         time,

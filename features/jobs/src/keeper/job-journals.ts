@@ -93,6 +93,14 @@ export class JobJournals {
     else move(job, 'delayed', delayMs && nowMs() + delayMs)
   }
 
+  /** False unless the job is still in the sleep with which the attempt with this fence has ended. */
+  wake(job: JobEntry, fence: number): boolean {
+    const sleeps =
+      job.state === 'delayed' && job.fence === fence && job.journal?.sleep !== undefined
+    if (sleeps) this.#parts.move(job, 'waiting', undefined)
+    return sleeps
+  }
+
   /** The caller has found no entry since that concerns the wait. Throws as `send` does. */
   answer(job: JobEntry, answer: SentAnswer, sender: SenderFacts): boolean {
     const { wait, since, untilMs = Infinity } = answer

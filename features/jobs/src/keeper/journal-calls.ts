@@ -121,6 +121,13 @@ export class JournalCalls {
     })
   }
 
+  wake({ agent, queue }: Reporter, { id, fence }: Hold): Promise<boolean> {
+    return this.#parts.store().confirm((states) => {
+      const job = states.find(id)
+      return job?.queue === queue && job.worker === agent && states.journals.wake(job, fence)
+    })
+  }
+
   /** A worker skips the time only of a tree in all of whose queues it may work. */
   skipTree(id: string, mayWork: (queue: string) => boolean): Promise<string | undefined> {
     const store = this.#parts.store()

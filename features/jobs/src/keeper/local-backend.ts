@@ -177,6 +177,7 @@ class LocalSource implements JobSource {
         stepTerms: () => keeper.journals.stepTerms(link, hold),
         takeStart: (limit) => keeper.journals.takeStart(link, { ...hold, limit }),
       }),
+      wake: (hold) => keeper.journals.wake(link, hold),
       skipTree: (id) => keeper.journals.skipTree(id, () => true),
       report: (hold, report) => keeper.report(link, hold, report),
     }

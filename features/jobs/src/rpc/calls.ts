@@ -148,6 +148,8 @@ export const workerCalls = {
   standing: call(27, agent, oneOf(senderStandings)),
   /** For a job that the worker has run. It answers with the root of its tree. */
   skipTree: call(28, id, optional(id)),
+  /** Ends the sleep with which that attempt has ended. */
+  wake: call(29, record<Hold>(hold), flag),
 } as const
 
 /** Both ends of that stream show that they are alive. Any other bytes do so too. */

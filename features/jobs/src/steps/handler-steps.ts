@@ -9,12 +9,12 @@ import { Refusal } from '@myelin/fabric'
 import { cancelledJob, hasCode, type JobError, jobError, lostLease } from '../errors.ts'
 import type { StepOptions } from '../options.ts'
 import { decodeValue } from '../values.ts'
-import { type StepChange, warnOfStepChange, warnOfUnawaitedCall } from '../warnings.ts'
 import { ObservedPromise } from './observed-promise.ts'
 import type { Decision, Replay } from './replay.ts'
+import { ReplayGrace } from './replay-grace.ts'
 import type { Outcome } from './run-journal.ts'
 import type { StepEnding } from './step-calls.ts'
-import { causeFrom, isLossy, lendStacks } from './step-errors.ts'
+import { causeFrom, lendStacks } from './step-errors.ts'
 import { currentStep, type ExecutionParts, StepExecution } from './step-execution.ts'
 
 interface Call extends PromiseWithResolvers<unknown> {
@@ -24,6 +24,7 @@ interface Call extends PromiseWithResolvers<unknown> {
   readonly trace: string | undefined
   parse?: ((value: unknown) => Promise<unknown>) | undefined
   step?: Pick<ExecutionParts, 'work' | 'options'>
+  isChild?: boolean | undefined
   hasBegun?: boolean
   wasOpen?: boolean
   /** How its function has last ended in this run. */
@@ -37,8 +38,8 @@ export interface StepsParts {
   readonly tracer: Tracer
   /** That of the present attempt. */
   trace(): string | undefined
-  /** Undefined if the program has not chosen, and so is warned where the rules differ. */
-  readonly legacySteps: boolean | undefined
+  /** See `GraceParts`. */
+  sleepDelayMs(): number
   /** Whether the handler could go on after a sleep. */
   isResumable(): boolean
   /** Called when the handler is to learn that it only cleans up. */
@@ -50,6 +51,7 @@ export class HandlerSteps {
   delivered = 0
   readonly #parts: StepsParts
   readonly #replay: Replay
+  readonly #grace: ReplayGrace
   readonly #unsettled = new Set<Call>()
   readonly #failed: Call[] = []
   readonly #open = new Map<string, Call>()
@@ -57,8 +59,8 @@ export class HandlerSteps {
   readonly #ready: { readonly call: Call; readonly outcome: Outcome }[] = []
   /** Calls that the handler has made while a retry was pending. */
   readonly #deferred: (() => void)[] = []
-  /** The steps that were running when the handler last got the end of an open wait. */
-  #overtaken: readonly StepExecution[] = []
+  /** The number of calls that the handler has made. */
+  #called = 0
   #isSorted = true
   /** That of the last outcome that the handler has got. */
   #lastOrder = 0
@@ -70,14 +72,14 @@ export class HandlerSteps {
   #hasNews = false
   #isAsleep = false
   #draining: PromiseWithResolvers<void> | undefined
-  #hasReturned = false
+  #catchingUp: PromiseWithResolvers<void> | undefined
   #hasFailed = false
   #stopped: { readonly reason: unknown } | undefined
 
   constructor(parts: StepsParts) {
     this.#parts = parts
     this.#replay = parts.replay
-    if (parts.legacySteps) return
+    this.#grace = new ReplayGrace({ ...parts, expired: () => this.#schedule() })
     this.#replay.onNews = () => {
       this.#hasNews = true
       this.#schedule()
@@ -87,11 +89,8 @@ export class HandlerSteps {
   step(name: string, work: () => unknown, options: StepOptions | undefined): Promise<unknown> {
     return this.#call(name, async (call) => {
       if (typeof work !== 'function') throw jobError('JOB_INPUT', 'a step needs a function')
-      const { legacySteps } = this.#parts
-      if (legacySteps && options !== undefined)
-        throw jobError('JOB_INPUT', 'options of a step need a worker without legacySteps')
       call.step = { work, options }
-      return await this.#replay.begin(name, options, { canWait: !legacySteps })
+      return await this.#replay.begin(name, options, { canWait: true })
     })
   }
 
@@ -99,10 +98,10 @@ export class HandlerSteps {
   wait(
     name: string,
     decide: (replay: Replay, trace: string | undefined) => Promise<Decision>,
-    parse?: Call['parse'],
+    { parse, isChild }: Pick<Call, 'parse' | 'isChild'> = {},
   ): Promise<unknown> {
     return this.#call(name, (call) => {
-      call.parse = parse
+      Object.assign(call, { parse, isChild })
       return decide(this.#replay, call.trace)
     })
   }
@@ -111,16 +110,13 @@ export class HandlerSteps {
     const step = currentStep.getStore()
     const isOfStep = step !== undefined && this.#running.has(step)
     const reason = jobError('JOB_ASLEEP', `the job ${this.#parts.id} goes to sleep for a retry`)
-    const unwinding = (): Promise<unknown> =>
-      this.#parts.legacySteps ? new Promise(() => {}) : ObservedPromise.reject(reason)
-    if (step?.isAbandoned) return unwinding()
+    if (step?.isAbandoned) return ObservedPromise.reject(reason)
     this.#retryMs = Math.max(this.#retryMs ?? 0, typeof delayMs === 'number' ? delayMs : Number.NaN)
     this.#isRetryOfSteps &&= isOfStep
     this.#schedule()
     if (!isOfStep) return this.#newCall('').promise
     step.postpone(reason)
-    if (this.#parts.legacySteps) step.abandon(reason)
-    return unwinding()
+    return ObservedPromise.reject(reason)
   }
 
   /** The handler is not idle before this has settled. */
@@ -142,26 +138,35 @@ export class HandlerSteps {
     this.#schedule()
   }
 
-  /** Call it when the handler has returned. Throws if its job would be done without a step that it has called. */
-  checkReturn(): void {
-    if (this.isRetrying || this.#stopped !== undefined || this.#parts.legacySteps) return
-    this.#warnIfOvertaken()
-    this.#hasReturned = true
-    // A wait may be left to listen. A step that is observed may still be in a callback that nothing awaits.
-    const left = [...this.#unsettled].filter(({ step, promise }) => step || !promise.isObserved)
-    const unseen = this.#failed.filter(({ promise }) => !promise.isObserved)
-    const unfinished = left.filter((call) => !this.#isDone(call))
-    const lost = unfinished.find(
-      ({ step, hasBegun, wasOpen, name }) =>
-        step && !hasBegun && !wasOpen && !this.#replay.knows(name),
-    )
-    if (lost === undefined) {
-      if (unfinished.length + unseen.length > 0) warnOfUnawaitedCall()
-      return
-    }
-    // Otherwise it would begin now, as the steps beside a failure are finished.
-    this.stop()
-    throw new Refusal(`the step "${lost.name}" has not run, because its handler does not await it`)
+  /** Whether the handler awaits a call that has not ended, and does not only listen to it. */
+  get isAwaiting(): boolean {
+    return this.#open.values().some(({ promise }) => promise.isAwaited)
+  }
+
+  /**
+   * Call it when the handler has returned. It finishes the steps and children that nothing awaits, and rejects with
+   * a failure that nothing has caught. One that is awaited has lost a race, unless it has not even begun.
+   */
+  async finish(): Promise<void> {
+    if (this.isRetrying || this.#stopped !== undefined) return
+    for (const { step, hasBegun, wasOpen, name, promise } of this.#unsettled)
+      if (step && promise.isAwaited && !hasBegun && !wasOpen && !this.#replay.knows(name)) {
+        // Otherwise it would begin now, as the steps beside a failure are finished.
+        this.stop()
+        throw new Refusal(`the step "${name}" has not run, because its handler does not await it`)
+      }
+    for (let left = this.#unawaited(); left.length > 0; left = this.#unawaited())
+      await Promise.all(left.map((one) => (one.isObserved ? one.catch(() => {}) : one)))
+    await this.catchUp()
+  }
+
+  /** The handler has ended. Resolves when the branches that it has left have come to all stored calls, or cannot. */
+  async catchUp(): Promise<void> {
+    if (this.#replay.unreached === undefined || this.#stopped || this.isRetrying) return
+    this.#catchingUp = Promise.withResolvers()
+    this.#schedule()
+    await this.#catchingUp.promise
+    this.#catchingUp = undefined
   }
 
   /** Call it when the handler has ended. It begins no more steps, and resolves when those that run are stored. */
@@ -180,6 +185,8 @@ export class HandlerSteps {
   /** The calls reject with the reason. Without one, and in a sleep, they never settle. */
   stop(reason?: unknown): void {
     this.#stopped ??= { reason: hasCode(reason, 'JOB_ASLEEP') ? undefined : reason }
+    this.#grace.stop()
+    this.#catchingUp?.resolve()
     this.#draining?.resolve()
     for (const step of this.#running) step.abandon(reason ?? lostLease(this.#parts.id))
     if (this.#stopped.reason !== undefined)
@@ -187,17 +194,9 @@ export class HandlerSteps {
     this.#unsettled.clear()
   }
 
-  #isDone(call: Call): boolean {
-    return this.#ready.some((one) => one.call === call && one.outcome.fault === undefined)
-  }
-
-  /** A step with options was written for the current rules. */
-  #warn(change: StepChange, options?: StepOptions): void {
-    if (this.#parts.legacySteps === undefined && options === undefined) warnOfStepChange(change)
-  }
-
-  #warnIfOvertaken(): void {
-    if (this.#overtaken.some((step) => !step.isOver)) this.#warn('JOB_STEP_OVERTAKEN')
+  #unawaited(): readonly ObservedPromise[] {
+    const work = [...this.#unsettled, ...this.#failed].filter((one) => one.step ?? one.isChild)
+    return work.map(({ promise }) => promise).filter(({ isAwaited }) => !isAwaited)
   }
 
   #newCall(name: string): Call {
@@ -211,8 +210,7 @@ export class HandlerSteps {
   #call(name: string, decide: (call: Call) => Promise<Decision>): Promise<unknown> {
     const call = this.#newCall(name)
     const step = currentStep.getStore()
-    this.#warnIfOvertaken()
-    if (this.#hasReturned && step === undefined) warnOfUnawaitedCall()
+    this.#called += 1
     const ask = async (): Promise<void> => {
       if (step?.isAbandoned && this.#stopped === undefined)
         return call.reject(jobError('JOB_INPUT', 'a step cannot contain another step or a wait'))
@@ -268,14 +266,9 @@ export class HandlerSteps {
     const ending = await step.ended
     span.end('result' in ending || step.isPostponed ? undefined : 'failed')
     if (this.#stopped !== undefined) return
-    const { options } = call.step ?? {}
     call.ending = ending
-    if (step.isPostponed) {
-      if (!hasCode(thrownIn(ending), 'JOB_ASLEEP')) this.#warn('JOB_RETRY_CAUGHT', options)
-      this.#replay.postpone(name)
-    }
+    if (step.isPostponed) this.#replay.postpone(name)
     const decision = step.isPostponed ? 'open' : await this.#replay.finish(name, ending)
-    if (decision === 'open' && !step.isPostponed) this.#warn('JOB_STEP_REPEATED', options)
     this.#take(call, decision)
     this.#running.delete(step)
     this.#schedule()
@@ -315,8 +308,16 @@ export class HandlerSteps {
     if (this.#holds > 0) return
     if (!this.#isSorted) this.#ready.sort((a, b) => b.outcome.order - a.outcome.order)
     this.#isSorted = true
+    if (this.#replay.unreached === undefined && this.#catchingUp) this.#catchingUp.resolve()
+    // Otherwise a race with a timer would have another winner than in the earlier run.
+    const isEarly =
+      this.#ready.findLast(({ call }) => !this.#grace.isEarly(call.name)) === undefined
+    const isIdle = this.#running.size === 0 && (this.#unsettled.size > 0 || this.#catchingUp)
+    if (isEarly && isIdle && !this.#draining && !this.isRetrying)
+      if (this.#grace.lasts(this.#called + this.delivered)) return
     const next = this.#ready.pop()
     if (next !== undefined) this.#settle(next.call, next.outcome)
+    else if (this.#catchingUp !== undefined) this.#catchingUp.resolve()
     else if (this.#running.size > 0) return
     else if (this.#retryMs !== undefined && !this.#hasFailed) this.#sleep(this.#retryMs)
     else if (this.#draining !== undefined) this.#draining.resolve()
@@ -324,6 +325,7 @@ export class HandlerSteps {
   }
 
   #sleep(retryMs: number | undefined): void {
+    this.#grace.stop()
     const isResumable = this.#draining === undefined && this.#parts.isResumable()
     if (retryMs === undefined) this.#replay.suspend({ isResumable })
     else this.#replay.retryAfter(retryMs, { isOfSteps: this.#isRetryOfSteps, isResumable })
@@ -337,25 +339,16 @@ export class HandlerSteps {
     this.#replay.deliver(call.name)
     this.#unsettled.delete(call)
     this.#schedule()
-    if (kind !== 'step' && call.wasOpen) this.#overtaken = [...this.#running]
     if (fault === undefined && call.parse)
       return void this.hold(call.parse(value).then(call.resolve, call.reject))
     if (fault === undefined)
       return void call.resolve(kind === 'receive' ? from && { value, from } : value)
-    const { ending } = call
-    const thrown = thrownIn(ending)
     const copy = kind === 'step' ? causeFrom(value) : undefined
-    lendStacks(copy, thrown)
+    lendStacks(copy, thrownIn(call.ending))
     this.#failed.push(call)
-    call.promise.whenObserved(() => {
-      this.#replay.observe(call.name)
-      if (ending === undefined || isRefusal) return
-      if ('result' in ending) this.#warn('JOB_STEP_UNSTORABLE', call.step?.options)
-      else if (isLossy(copy, thrown)) this.#warn('JOB_CAUSE_COPIED', call.step?.options)
-    })
+    call.promise.whenObserved(() => this.#replay.observe(call.name))
     if (fault.code === 'JOB_CANCELLED' && this.#replay.isCancelled) this.#cancel()
-    const cause = this.#parts.legacySteps ? thrown : copy
-    call.reject(isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, cause))
+    call.reject(isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, copy))
   }
 }
 

@@ -16,7 +16,7 @@ export interface HistoryEntry {
   readonly kind: 'step' | 'sleep' | 'wait' | 'child' | 'message'
   /** For a message, its type. */
   readonly name: string
-  /** `unfinished` is what was open when the job ended. A step that runs for the first time has no entry yet. */
+  /** `unfinished` is what was open when the job ended. */
   readonly state: 'open' | 'done' | 'failed' | 'timed-out' | 'cancelled' | 'unfinished' | 'unread'
   readonly startedMs: number
   readonly endedMs?: number | undefined

@@ -1,14 +1,13 @@
 // Whether the code of a handler still fits the journal of its job.
 //
 // New work waits until the handler has come to all calls that earlier runs have stored. If the handler
-// can go no further before that, the code has changed. The run then reports that and ends. The next one
-// continues, or with `onChangedCode: 'wait'` the job asks a person, and meanwhile tries other workers.
+// can go no further before that, the code has changed. The job then asks a person, and meanwhile tries
+// other workers.
 
 import { jobError } from '../errors.ts'
-import type { Sleep } from '../journal.ts'
-import { changedCodeMs, namedCallsMax } from '../limits.ts'
+import type { NewEntry, Sleep } from '../journal.ts'
+import { changedCodeMs, namedCallsMax, replayGraceMs } from '../limits.ts'
 import { decodeValue } from '../values.ts'
-import { changedCodeText } from '../warnings.ts'
 import { blankOutcome, type CallKind } from './entries.ts'
 import type { CallRecord } from './journal-index.ts'
 import { noteEntry } from './notes.ts'
@@ -21,16 +20,28 @@ const questionPrefix = 'myelin: changed code '
 
 const changed = 'its code has changed: '
 
+/** The earliest stored call that the handler has not come to. */
+export interface Unreached {
+  /** That of its first entry. In a faithful replay, it is made before any outcome with a higher index is delivered. */
+  readonly index: number
+  /** How long to wait for it, since its branch may await something that the journal does not have. */
+  readonly graceMs: number
+}
+
 export class JournalFit {
   /** Set when the run ends because its code does not fit. */
   isEnding = false
+  /** Resolves when the run has ended for that reason. */
+  ended: Promise<void> | undefined
   readonly #journal: RunJournal
   readonly #waits: Pick<WaitCalls, 'receive'>
-  readonly #unreached = new Set<string>()
+  /** The names with the indexes of their first entries, in that order. */
+  readonly #unreached = new Map<string, number>()
+  #completion: PromiseWithResolvers<void> | undefined
   #questions = 0
   #isAsking = false
   /** The number of calls that this run had made at its last checkpoint. */
-  #notedCalls: number | undefined
+  #notedCalls = 0
 
   constructor(journal: RunJournal, waits: Pick<WaitCalls, 'receive'>) {
     this.#journal = journal
@@ -39,37 +50,47 @@ export class JournalFit {
 
   /** Whether the job waits if the stored form of a call does not fit. */
   get waitsForFit(): boolean {
-    const { terms, host } = this.#journal
-    return terms.onChangedCode === 'wait' && host.lease.isTrial !== true
+    return this.#journal.host.lease.isTrial !== true
   }
 
   get isComplete(): boolean {
     return this.#unreached.size === 0 || this.#journal.index.isCancelled
   }
 
+  get unreached(): Unreached | undefined {
+    const [index] = this.isComplete ? [] : this.#unreached.values()
+    if (index === undefined) return undefined
+    return { index, graceMs: this.#isAsking ? replayGraceMs.again : replayGraceMs.first }
+  }
+
   /** Call it when the journal has been loaded. */
   begin(): void {
-    const { index, host, terms } = this.#journal
+    const { index, host } = this.#journal
     // A handler may leave out what came before its checkpoint.
     const optional =
       host.lease.checkpoint === undefined ? new Set<string>() : index.beforeCheckpoint
-    const isStrict = terms.onChangedCode === 'wait' || host.lease.isTrial === true
     const isChecked = (name: string): boolean =>
       optional?.has(name) === false && !index.unused.has(name) && !index.cleanUps.has(name)
     for (const [name, call] of index.calls)
       if (name.startsWith(questionPrefix)) {
         this.#questions = Math.max(this.#questions, Number(name.slice(questionPrefix.length)) || 0)
         this.#isAsking = call.outcome === undefined
-      } else if (!terms.legacySteps && counts(call, isStrict) && isChecked(name))
-        this.#unreached.add(name)
+      } else if (counts(call) && isChecked(name)) this.#unreached.set(name, call.firstIndex)
   }
 
   /** Call it before a checkpoint is saved. Later runs then check the calls that follow it. */
   noteCheckpoint(): void {
-    const { called, host } = this.#journal
-    if (this.#notedCalls === called.size || host.lease.journal === undefined) return
+    const { called } = this.#journal
+    if (this.#notedCalls === called.size) return
     this.#notedCalls = called.size
-    void this.#journal.append(noteEntry('checkpoint', 'myelin: checkpoint', undefined))
+    void this.#journal.append(checkpointNote())
+  }
+
+  /** Call it before the first call of a run with a checkpoint. A job without calls needs no journal for its checkpoints. */
+  noteEarlierCheckpoint(): void {
+    const { index, host } = this.#journal
+    if (index.calls.size === 0 && host.lease.journal !== undefined)
+      void this.#journal.append(checkpointNote())
   }
 
   /** Call it before the run sleeps or waits for a retry. True if that ends a trial. */
@@ -79,7 +100,7 @@ export class JournalFit {
     return isRefused
   }
 
-  /** The handler has ended its job for good. With `'wait'`, it may not before it has come to all stored calls. */
+  /** The handler has ended its job for good. It may not before it has come to all stored calls. */
   async checkRefusal(message: string): Promise<void> {
     if (this.waitsForFit && !this.isComplete && !this.isEnding)
       await this.ask(`${this.#reason('has refused the job')}: ${message}`)
@@ -87,14 +108,25 @@ export class JournalFit {
 
   /** Returns whether the handler has now come to all stored calls. */
   reach(name: string): boolean {
-    return this.#unreached.delete(name) && this.#unreached.size === 0
+    const isLast = this.#unreached.delete(name) && this.#unreached.size === 0
+    if (isLast) this.#completion?.resolve()
+    return isLast
   }
 
-  /** Undefined if the call may proceed. With `canHold`, its caller asks again after news. */
-  hold(kind: CallKind, name: string, canHold: boolean): OpenCall | undefined {
+  /** Resolves when the handler has come to all stored calls, or has had its time for that. */
+  async untilComplete(): Promise<void> {
+    const { unreached } = this
+    if (unreached === undefined) return
+    this.#completion ??= Promise.withResolvers()
+    const timer = this.#journal.terms.clock.setTimer(unreached.graceMs, this.#completion.resolve)
+    await this.#completion.promise
+    timer.cancel()
+  }
+
+  /** Undefined if the call may proceed. */
+  hold(kind: CallKind, name: string): OpenCall | undefined {
     const { index, host } = this.#journal
-    const isHeld = (): boolean =>
-      host.lease.isTrial === true || this.isEnding || (canHold && !this.isComplete)
+    const isHeld = (): boolean => host.lease.isTrial === true || this.isEnding || !this.isComplete
     if ((!isHeld() && !this.#isAsking) || index.outcomeOf(name) !== undefined) return undefined
     const call = index.calls.get(name)
     if (kind !== 'step' && (kind === 'child' ? call?.child : call) !== undefined) return undefined
@@ -116,32 +148,26 @@ export class JournalFit {
 
   /** The handler would begin `next`, or else return, although it has not come to all stored calls. */
   async reportUnreached(next: string | undefined): Promise<void> {
-    const { terms, host } = this.#journal
-    const names = [...this.#unreached]
     const reason = this.#reason(next === undefined ? 'has returned' : `would begin "${next}"`)
-    if (host.lease.isTrial) return this.#refuse(reason)
-    if (this.waitsForFit) return await this.ask(reason, names)
-    terms.logger.log('warn', 'job-code-changed', { queue: terms.queue, job: host.lease.id, reason })
-    this.#journal.reportChange(changedCodeText(terms.queue, reason, 'continues'))
-    if (next !== undefined) this.#leaveOut(names)
+    if (this.waitsForFit) await this.ask(reason, [...this.#unreached.keys()])
+    else this.#refuse(reason)
   }
 
   /** Ends the run. With `unreached`, a person can let the job continue without those calls. */
-  async ask(reason: string, unreached?: readonly string[]): Promise<void> {
+  ask(reason: string, unreached?: readonly string[]): Promise<void> {
+    this.ended = this.#ask(reason, unreached)
+    return this.ended
+  }
+
+  async #ask(reason: string, unreached: readonly string[] | undefined): Promise<void> {
     const journal = this.#journal
     const { terms, host, index } = journal
     this.isEnding = true
     const name = `${questionPrefix}${this.#questions + (this.#isAsking ? 0 : 1)}`
     const question = `The code of "${terms.queue}" does not fit this job: ${reason}.`
     const choices = unreached === undefined ? ['fail'] : ['continue', 'fail']
-    if (!this.#isAsking) {
-      terms.logger.log('warn', 'job-code-changed', {
-        queue: terms.queue,
-        job: host.lease.id,
-        reason,
-      })
-      journal.reportChange(changedCodeText(terms.queue, reason, 'waits'))
-    }
+    const facts = { queue: terms.queue, job: host.lease.id, reason }
+    if (!this.#isAsking) terms.logger.log('warn', 'job-code-changed', facts)
     const found = await this.#waits.receive(name, { question, choices })()
     if (found === 'run' || 'isOpen' in found) {
       const waitedMs = Math.ceil(journal.nowMs - (index.calls.get(name)?.firstMs ?? journal.nowMs))
@@ -153,7 +179,7 @@ export class JournalFit {
   }
 
   #reason(instead: string): string {
-    const quoted = [...this.#unreached].slice(0, namedCallsMax).map((name) => `"${name}"`)
+    const quoted = [...this.#unreached.keys()].slice(0, namedCallsMax).map((name) => `"${name}"`)
     const others = this.#unreached.size - quoted.length
     if (others > 0) quoted.push(`${others} more`)
     return `the handler ${instead} without coming to what the job has stored as ${quoted.join(', ')}`
@@ -169,7 +195,7 @@ export class JournalFit {
     this.isEnding = true
     void this.#journal.append(...failures.keepAll(host.lease.attempt))
     const sleep = { ...until, children: 0, isRetry: false }
-    host.suspend({ sleep, remark, failure: undefined, isResumable: false })
+    host.suspend({ sleep, remark, failure: undefined, isMisfit: true, isResumable: false })
   }
 
   #refuse(reason: string): void {
@@ -182,10 +208,11 @@ export function isChangedCode(error: string): boolean {
   return error.startsWith(changed)
 }
 
-/** By default, a step that has only failed may be renamed or removed, although it may have had its effect. */
-function counts(call: CallRecord, isStrict: boolean): boolean {
-  const { outcome, isCutOff, child, ask, deadlineMs, failures, start } = call
-  if (outcome !== undefined || isCutOff || child !== undefined) return true
-  if (isStrict && (start ?? failures) !== undefined) return true
-  return failures === undefined && (ask ?? deadlineMs) !== undefined
+function checkpointNote(): NewEntry {
+  return noteEntry('checkpoint', 'myelin: checkpoint', undefined)
+}
+
+/** A step that has only begun or failed counts too, because it may have had its effect. */
+function counts({ outcome, child, ask, deadlineMs, failures, start }: CallRecord): boolean {
+  return (outcome ?? child ?? start ?? failures ?? ask ?? deadlineMs) !== undefined
 }

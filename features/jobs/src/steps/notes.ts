@@ -41,7 +41,7 @@ export interface FailedAttempt {
   readonly isRefusal: boolean
 }
 
-/** A step is about to run for which a later run has to know that. */
+/** A step is about to run. */
 export interface Start {
   readonly isCleanUp: boolean
   /** Whether it must not run again if it is cut off. */
@@ -65,7 +65,7 @@ interface Contents {
   sender: SenderFacts
   /** Those of the next `ask` of the wait. */
   choices: readonly string[]
-  /** The handler no longer comes to these calls, and that has been reported. */
+  /** The handler no longer comes to these calls, and a person has let the job continue. */
   unused: readonly string[]
   /** The handler saves a checkpoint, and may leave out all calls before it from then on. */
   checkpoint: undefined

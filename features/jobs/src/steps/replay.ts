@@ -4,13 +4,13 @@
 
 import { describeError } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'
-import { hasCode, isMisfit, jobError } from '../errors.ts'
+import { asleep, hasCode, isMisfit, jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
 import { checkOptions, type ReceiveOptions, type StepOptions, stepRules } from '../options.ts'
 import { claimName, type Rival, refuseRival, requireJournal } from './call-checks.ts'
 import type { CallKind } from './entries.ts'
-import { JournalFit } from './journal-fit.ts'
+import { JournalFit, type Unreached } from './journal-fit.ts'
 import { JournalWatch } from './journal-watch.ts'
 import { noteEntry } from './notes.ts'
 import { ReplayedParts } from './replayed-parts.ts'
@@ -53,15 +53,15 @@ export class Replay {
   readonly #calls = new Map<string, Call>()
   #watch: JournalWatch | undefined
   #declaring: Promise<void> | undefined
+  #hasSaved = false
 
-  constructor(terms: RunTerms, host: RunHost, reportChange?: RunJournal['reportChange']) {
+  constructor(terms: RunTerms, host: RunHost) {
     const journal = new RunJournal(terms, host)
     this.#journal = journal
     this.output = new ReplayedParts(() => journal.host.reports, host.lease.checkpoint?.index ?? 0)
     this.steps = new StepCalls(journal, this.output)
     this.#waits = new WaitCalls(journal)
     this.#fit = new JournalFit(journal, this.#waits)
-    if (reportChange !== undefined) journal.reportChange = reportChange
   }
 
   /** Whether the job was cancelled, and only cleans up. */
@@ -79,6 +79,15 @@ export class Replay {
     return this.#journal.bytes
   }
 
+  get unreached(): Unreached | undefined {
+    return this.#fit.unreached
+  }
+
+  /** The index of the entry with the outcome of this call, if an earlier run has stored one. */
+  indexOf(name: string): number | undefined {
+    return this.#journal.index.calls.get(name)?.outcomeIndex
+  }
+
   /** Whether an earlier run has stored the outcome of this call, or an attempt. */
   knows(name: string): boolean {
     const { index } = this.#journal
@@ -93,9 +102,7 @@ export class Replay {
 
   /** The handler has returned. If it has left out stored calls, this may end the run. */
   async checkEnd(): Promise<void> {
-    // The calls of a program that takes no news follow the legacy rules.
-    const isLegacy = this.onNews === undefined && this.#journal.called.size > 0
-    if (isLegacy || this.#fit.isComplete || this.#fit.isEnding) return
+    if (this.#fit.isComplete || this.#fit.isEnding) return
     await this.#fit.reportUnreached(undefined).catch((error) => this.#interrupt(error))
   }
 
@@ -106,6 +113,7 @@ export class Replay {
 
   /** Call it before a checkpoint is saved. */
   noteCheckpoint(): void {
+    this.#hasSaved = true
     this.#fit.noteCheckpoint()
   }
 
@@ -137,7 +145,7 @@ export class Replay {
     options: StepOptions | undefined,
     { canWait }: Pick<StepRequest, 'canWait'>,
   ): Promise<Decision> {
-    this.#claim('step', name)
+    claimName(this.#journal, 'step', name)
     if (options !== undefined) checkOptions('job.step', options, stepRules)
     return await this.#enter(name, this.steps.call(name, { ...options, canWait }))
   }
@@ -165,7 +173,7 @@ export class Replay {
   }
 
   async sleep(name: string, time: number | Date): Promise<Decision> {
-    this.#claim('sleep', name)
+    claimName(this.#journal, 'sleep', name)
     return await this.#enter(name, this.#waits.sleep(name, time))
   }
 
@@ -175,7 +183,7 @@ export class Replay {
     options: ReceiveOptions | undefined,
     delivered: number,
   ): Promise<Decision> {
-    this.#claim('receive', name)
+    claimName(this.#journal, 'receive', name)
     const look = this.#waits.receive(name, options ?? {})
     const isPlain = (options?.question ?? undefined) === undefined
     const rival = isPlain ? { type: options?.type ?? name, delivered } : undefined
@@ -184,7 +192,7 @@ export class Replay {
   }
 
   async child(name: string, terms: Omit<JobOrder, 'id' | 'keepMs'>): Promise<Decision> {
-    this.#claim('child', name)
+    claimName(this.#journal, 'child', name)
     return await this.#enter(name, this.#waits.child(name, terms))
   }
 
@@ -278,6 +286,11 @@ export class Replay {
     this.#endRun(sleep, isOfSteps ? 'keepAll' : 'dropAll', isOfSteps && isResumable)
   }
 
+  /** The handler stays awake without a running step, so its open calls need news. */
+  stayAwake(): void {
+    if (this.#calls.values().some(({ open }) => open)) this.#startWatching()
+  }
+
   /** The run has ended or sleeps. */
   stopWatching(): void {
     this.#watch?.stop()
@@ -311,9 +324,12 @@ export class Replay {
     const journal = this.#journal
     const kind = journal.called.get(name) as CallKind
     const look: Look = () => {
-      const held = this.#fit.hold(kind, name, this.onNews !== undefined)
-      return held === undefined ? given() : Promise.resolve(held)
+      const held = this.#fit.hold(kind, name)
+      if (held === undefined) return given()
+      return this.onNews ? Promise.resolve(held) : this.#awaitFit(kind, name).then(given)
     }
+    const hasCheckpoint = this.#hasSaved || journal.host.lease.checkpoint !== undefined
+    if (hasCheckpoint && journal.called.size === 1) this.#fit.noteEarlierCheckpoint()
     this.#calls.set(name, { look, open: undefined, rival })
     if (this.#fit.reach(name) || journal.index.cleanUps.has(name)) this.onNews?.()
     if (journal.terms.cleansUp && !journal.index.cleansUp) {
@@ -321,6 +337,18 @@ export class Replay {
       await this.#declaring
     }
     return this.#settle(name, await look())
+  }
+
+  /** A program that takes no news cannot ask again, so its call waits until it may proceed, or ends the run. */
+  async #awaitFit(kind: CallKind, name: string): Promise<void> {
+    await this.#fit.untilComplete()
+    const held = this.#fit.hold(kind, name)
+    if (held === undefined) return
+    ;(this.#calls.get(name) as Call).open = held
+    if (this.#fit.isComplete) this.suspend({ isResumable: false })
+    else if (!this.#fit.isEnding) await this.#fit.reportUnreached(name)
+    await this.#fit.ended
+    throw asleep(this.#journal.host.lease.id)
   }
 
   #settle(name: string, found: Awaited<ReturnType<Look>>): Decision {
@@ -343,18 +371,27 @@ export class Replay {
 
   /** A run without a running step goes to sleep at once, and is woken by its backend. */
   #listen(name: string, opened: OpenCall | undefined): void {
-    const journal = this.#journal
     const { onNews } = this
     if (onNews === undefined) return
     if (opened !== undefined && this.#isDue(name, opened)) onNews()
     if (this.#watch !== undefined) return void this.#watch.update(this.#timeOf(opened))
+    const isAnyOpen = (): boolean => this.#calls.values().some(({ open }) => open)
+    if (this.#hearsCancellation || (this.steps.isAnyRunning && isAnyOpen())) this.#startWatching()
+  }
+
+  get #hearsCancellation(): boolean {
+    return this.#journal.terms.cleansUp === true && !this.isCancelled
+  }
+
+  #startWatching(): void {
+    const journal = this.#journal
+    const { onNews } = this
+    if (onNews === undefined || this.#watch !== undefined) return
     const open = () => this.#calls.values().flatMap(({ open }) => (open ? [open] : []))
-    const hearsCancellation = (): boolean => journal.terms.cleansUp === true && !this.isCancelled
-    if (!hearsCancellation() && !(this.steps.isAnyRunning && open().some(() => true))) return
     this.#watch = new JournalWatch({
       journal,
       untilMs: () => open().reduce((least, call) => Math.min(least, this.#timeOf(call)), Infinity),
-      listens: () => hearsCancellation() || open().some(({ type, isChild }) => type ?? isChild),
+      listens: () => this.#hearsCancellation || open().some(({ type, isChild }) => type ?? isChild),
       heard: onNews,
       failed: (error) => hasCode(error, 'JOB_PROTOCOL') && this.#interrupt(error),
     })
@@ -365,15 +402,6 @@ export class Replay {
   #timeOf(open: OpenCall | undefined): number {
     const untilMs = open === undefined || open.needsRestart ? Infinity : open.untilMs()
     return untilMs > this.#journal.knownMs ? untilMs : Infinity
-  }
-
-  #claim(call: CallKind, name: string): void {
-    claimName(this.#journal, call, name)
-    if (this.#fit.waitsForFit && this.onNews === undefined)
-      throw jobError(
-        'JOB_INPUT',
-        'a worker that waits for changed code must call steps with isLive',
-      )
   }
 }
 

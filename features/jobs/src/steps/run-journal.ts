@@ -6,9 +6,7 @@ import type { Reports } from '../attempt-reports.ts'
 import type { Lease, SenderQuery } from '../backend.ts'
 import { cancelledJob, type JobError } from '../errors.ts'
 import type { JournalView, NewEntry, Sleep, StepServices } from '../journal.ts'
-import type { WorkOptions } from '../options.ts'
 import { isUnknownCall } from '../rpc/rpc-stream.ts'
-import { warnOfChangedCode } from '../warnings.ts'
 import { blankOutcome, type CallKind, type StoredOutcome } from './entries.ts'
 import { JournalIndex } from './journal-index.ts'
 import { outcomeEntry, RunFailures } from './run-failures.ts'
@@ -23,8 +21,6 @@ export interface RunTerms {
   readonly sharesStacks: boolean
   readonly cleansUp?: boolean | undefined
   readonly skipsTime?: boolean | undefined
-  readonly legacySteps?: boolean | undefined
-  readonly onChangedCode?: WorkOptions['onChangedCode']
   mayAnswer(lease: Lease, query: SenderQuery): Promise<boolean>
 }
 
@@ -34,6 +30,8 @@ export interface Suspension {
   readonly remark: string | undefined
   /** The error of a step that waits for its next attempt, if that begins an attempt of the job. */
   readonly failure: JobError | undefined
+  /** Whether it sleeps because its code does not fit the journal. */
+  readonly isMisfit?: boolean
   /** Whether the handler can go on from here. */
   readonly isResumable: boolean
 }
@@ -81,8 +79,6 @@ export class RunJournal {
   readonly index: JournalIndex = new JournalIndex()
   readonly failures: RunFailures = new RunFailures(this.index.unawaited)
   host: RunHost
-  /** Tells the programmer of the handler that its code does not fit the journal. */
-  reportChange: (text: string) => void = warnOfChangedCode
   /** The rights on which outcomes rest, to be checked again at each wake-up. */
   readonly rights: Map<string, () => Promise<boolean>> = new Map()
   /** The kinds of the calls that the handler has made, by their names. */

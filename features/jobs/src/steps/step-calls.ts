@@ -160,8 +160,7 @@ export class StepCalls {
     if (limited) return { ...delay, untilMs: () => limited }
     const isOnce = attempts === 1
     // A step that is cut off may have had its effect, so changed code must not pass over it.
-    const isGuarded = journal.terms.onChangedCode === 'wait' && !journal.index.calls.has(name)
-    if (isOnce || isCleanUp || isGuarded)
+    if (isOnce || isCleanUp || !journal.index.calls.has(name))
       await journal.append(noteEntry('start', name, { isCleanUp, isOnce }))
     step.running = { parts: [], bytes: 0, startMs: journal.terms.clock.monotonicMs() }
     step.refusal = undefined
@@ -277,7 +276,7 @@ export class StepCalls {
       if (step.running.bytes <= limits.stepBytesMax) return step.refusal ? undefined : value
       throw jobError('JOB_INPUT', `its result and parts exceed ${limits.stepBytesMax} bytes`)
     } catch (error) {
-      if (!hasCode(error, 'JOB_INPUT') || this.#journal.terms.legacySteps) throw error
+      if (!hasCode(error, 'JOB_INPUT')) throw error
       step.refusal ??= error
       return undefined
     }

@@ -71,14 +71,6 @@ export function lendStacks(copy: unknown, thrown: unknown): void {
   lendStacks(copy.cause, thrown.cause)
 }
 
-/** Whether a handler could tell the copy from what was thrown, by its class or a missing field. */
-export function isLossy(copy: unknown, thrown: unknown): boolean {
-  if (!(isError(copy) && isError(thrown))) return true
-  return (
-    copy.constructor !== thrown.constructor || Object.keys(thrown).some((key) => !(key in copy))
-  )
-}
-
 function classNamesOf(error: object): readonly unknown[] {
   const above = Object.getPrototypeOf(error)
   if (above === null || above === Object.prototype) return []

@@ -26,7 +26,7 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
           if (contract && !replay.knows(name)) await checkBy(contract, ['input', terms.input])
           return await replay.child(name, terms)
         },
-        parse,
+        { parse, isChild: true },
       )
     },
     retryAfter: (delayMs) => open().retryAfter(delayMs),

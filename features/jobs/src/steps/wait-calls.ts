@@ -177,15 +177,15 @@ export class WaitCalls {
     const { index } = this.#journal
     const inbox = this.#inbox
     for (const at of inbox.candidates(wait)) {
-      const misfit = inbox.misfit(wait, at)
+      const fault = inbox.misfit(wait, at)
       const message = inbox.at(at) as VerifiedMessage
-      if (misfit === undefined && (await this.#accepts(wait, at, false))) {
+      if (fault === undefined && (await this.#accepts(wait, at, false))) {
         inbox.take(message, wait.name)
         this.remark = undefined
         return at
       }
-      this.remark = `a message "${wait.type}" ${misfit ?? refusalOf(wait, message)}`
-      if (misfit !== undefined) continue
+      this.remark = `a message "${wait.type}" ${fault ?? refusalOf(wait, message)}`
+      if (fault !== undefined) continue
       wait.refusedMs = Math.max(wait.refusedMs ?? 0, index.entries[at]?.atMs ?? 0)
       // So that the next answer is not refused as a second one.
       if (!wait.aside.has(at) && !index.calls.get(wait.name)?.aside?.has(at))
@@ -201,16 +201,18 @@ export class WaitCalls {
     const bare = { ...blankOutcome, call, order }
     if (isCancellation(outcome)) return { ...bare, fault: outcome.fault }
     if (source === undefined && wait.timeoutMs !== undefined) return bare
-    if (source === undefined) throw unreplayable(wait, 'it has timed out, and now has no timeout')
+    if (source === undefined) throw misfit(wait, 'it has timed out, and now has no timeout')
     const inbox = this.#inbox
-    const misfit = inbox.misfit(wait, source)
-    if (misfit !== undefined) throw unreplayable(wait, `its message ${misfit}`)
+    const fault = inbox.misfit(wait, source)
+    if (fault !== undefined) throw misfit(wait, `its message ${fault}`)
     const message = inbox.at(source) as VerifiedMessage
-    if (!inbox.isFree(message, wait.name)) throw unreplayable(wait, 'another wait has its message')
+    if (!inbox.isFree(message, wait.name)) throw misfit(wait, 'another wait has its message')
     inbox.take(message, wait.name)
     if (await this.#accepts(wait, source, true))
       return { ...bare, value: message.value, from: message.from }
-    throw unreplayable(wait, `a message "${wait.type}" ${refusalOf(wait, message)}`)
+    const why = `a message "${wait.type}" ${refusalOf(wait, message)}`
+    // A sender that has lost its right says nothing about the code.
+    throw wait.from?.includes(message.from) === false ? misfit(wait, why) : unreplayable(wait, why)
   }
 
   async #accepts({ from }: Receiving, at: number, isTaken: boolean): Promise<boolean> {
@@ -258,9 +260,11 @@ function refusalOf({ from }: Receiving, message: VerifiedMessage): string {
 function unreplayable({ name }: Receiving, why: string): JobError {
   const mend =
     'restore what has changed, or retry the job from that wait, which runs all later steps again'
-  return asMisfit(
-    jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}; ${mend}`),
-  )
+  return jobError('JOB_FORBIDDEN', `the wait "${name}" cannot be replayed: ${why}; ${mend}`)
+}
+
+function misfit(wait: Receiving, why: string): JobError {
+  return asMisfit(unreplayable(wait, why))
 }
 
 /** A time in the past is no delay. */

@@ -76,10 +76,8 @@ export const answerCases: Cases = {
     await worker.close()
     paying(90_000)
     await job.send('end')
-    await assert.rejects(
-      job.result(),
-      /"pay" cannot be replayed: its message answers another question/,
-    )
+    const says = /"pay" cannot be replayed: its message answers another question/
+    await eventually(async () => says.test(`${(await job.status()).error}`))
   },
 
   'a question is the same in any order of its fields, and another when it is asked anew': async ({

@@ -238,23 +238,10 @@ export const attemptCases: Cases = {
     assert.deepEqual(seen.at(-1), seen.at(0))
   },
 
-  'with legacySteps, a handler gets the error itself after one call': async ({ jobs, hand }) => {
-    const errors: Error[] = []
-    const pay = () => Promise.reject(errors[errors.push(new Error('no funds')) - 1])
-    const handler = ({ step, input }: RunningJob) =>
-      input
-        ? step('pay', pay, { attempts: 2 })
-        : step('pay', pay).catch(({ cause }) => cause === errors[0] && errors.length)
-    hand.jobs.work('q', handler, { legacySteps: true })
-    assert.equal(await (await jobs.submit('q', false)).result(), 1)
-    await assert.rejects((await jobs.submit('q', true)).result(), /without legacySteps/)
-    assert.throws(() => hand.jobs.work('q', handler, { legacySteps: true, cleansUp: true }))
-  },
-
   'a job is not done without a step that its handler has not awaited': async ({ jobs, hand }) => {
     let calls = 0
     hand.jobs.work('q', async ({ step, sleep, input }) => {
-      void step('send', () => ++calls).catch(() => {})
+      void (async () => await step('send', () => ++calls))().catch(() => {})
       if (input) await sleep('nap', 20)
     })
     await assert.rejects((await jobs.submit('q', false)).result(), /"send" has not run/)

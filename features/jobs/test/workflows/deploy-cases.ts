@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import { contract } from '@myelin/base/contracts'
-import { replayJob, type WorkOptions } from '@myelin/jobs'
+import { replayJob } from '@myelin/jobs'
 import type { Job, NodeAgent, RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { z } from 'zod'
@@ -21,13 +21,13 @@ const paying = (name: string, paid: string[]) => async (job: RunningJob) => {
 }
 
 /** A job has paid under the name "pay", and sleeps. Then its worker is replaced. */
-async function renamed(jobs: NodeAgent['jobs'], hand: NodeAgent, options: WorkOptions) {
+async function renamed(jobs: NodeAgent['jobs'], hand: NodeAgent) {
   const paid: string[] = []
   const old = hand.jobs.work('q', paying('pay', paid))
   const job = await jobs.submit('q', 0, { attempts: 1 })
   await asleep(job)
   await old.close()
-  const worker = hand.jobs.work('q', paying('charge', paid), options)
+  const worker = hand.jobs.work('q', paying('charge', paid))
   await job.send('delivered')
   return { job, paid, worker }
 }
@@ -38,31 +38,14 @@ async function served(jobs: NodeAgent['jobs'], count: number): Promise<void> {
 }
 
 export const deployCases: Cases = {
-  'a renamed step is reported before it runs': async ({ jobs, hand }) => {
-    const happened: string[] = []
-    const listen = (warning: Error) => happened.push(warning.message)
-    const name = `pay ${Math.random()}`
-    const old = hand.jobs.work('q', paying(name, []))
-    const job = await jobs.submit('q', 0, { attempts: 1 })
-    await asleep(job)
-    await old.close()
-    process.on('warning', listen)
-    hand.jobs.work('q', paying('charge', happened))
-    await job.send('delivered')
-    await job.result().finally(() => process.off('warning', listen))
-    const [warning, ...rest] = happened.filter((one) => one === 'charge' || one.includes(name))
-    assert.match(`${warning}`, /would begin "charge" without coming to .* "pay .*"delivered"/)
-    assert.deepEqual(rest, ['charge'])
-  },
-
   'a job whose code has changed waits for a worker that fits': async ({ jobs, hand, manager }) => {
-    const { job, paid, worker } = await renamed(jobs, hand, { onChangedCode: 'wait' })
+    const { job, paid, worker } = await renamed(jobs, hand)
     assert.deepEqual((await changeOf(job)).choices, ['continue', 'fail'])
     await eventually(async () =>
       /wait because their code has changed/.test(JSON.stringify(await manager.health())),
     )
     await worker.close()
-    hand.jobs.work('q', paying('pay', paid), { onChangedCode: 'wait' })
+    hand.jobs.work('q', paying('pay', paid))
     assert.equal(await job.result(), 'pay')
     assert.deepEqual(paid, ['pay'])
   },
@@ -70,7 +53,7 @@ export const deployCases: Cases = {
   'a person lets a job continue with changed code, or fail': async ({ jobs, manager }) => {
     for (const choice of ['continue', 'fail']) {
       // The worker's own agent may answer in every backend.
-      const { job, paid, worker } = await renamed(jobs, manager, { onChangedCode: 'wait' })
+      const { job, paid, worker } = await renamed(jobs, manager)
       await (await manager.jobs.get(job.id)).answer(await changeOf(job), choice)
       if (choice === 'fail') await assert.rejects(job.result(), /its code has changed: .*"pay"/)
       else assert.equal(await job.result(), 'charge')
@@ -80,23 +63,16 @@ export const deployCases: Cases = {
   },
 
   'a renamed step that was cut off or has failed lets the job wait': async ({ jobs, hand }) => {
-    const options = { onChangedCode: 'wait' } as const
     for (const end of [() => new Promise(() => {}), () => assert.fail('a timeout')]) {
       const paid: string[] = []
-      const old = hand.jobs.work(
-        'q',
-        (job) => job.step('pay', () => paid.push('pay') && end(), { backoffMs: 500 }),
-        options,
+      const old = hand.jobs.work('q', (job) =>
+        job.step('pay', () => paid.push('pay') && end(), { backoffMs: 500 }),
       )
       const job = await jobs.submit('q')
       await eventually(() => paid.length)
       assert.equal((await job.status()).version, 1)
       await old.close({ drainMs: 0 })
-      const changed = hand.jobs.work(
-        'q',
-        (job) => job.step('charge', () => paid.push('charge')),
-        options,
-      )
+      const changed = hand.jobs.work('q', (job) => job.step('charge', () => paid.push('charge')))
       await changeOf(job)
       await changed.close()
       await job.cancel()
@@ -124,7 +100,7 @@ export const deployCases: Cases = {
       [asking('90 euros?'), /answers another question/],
       [() => 'nothing', /has returned without coming to/],
     ] as const) {
-      worker = hand.jobs.work('q', handler, { onChangedCode: 'wait' })
+      worker = hand.jobs.work('q', handler)
       await eventually(async () => says.test(`${(await changeOf(job)).question}`))
       await asleep(job)
       await worker.close()
@@ -133,7 +109,7 @@ export const deployCases: Cases = {
     assert.equal(await job.result(), '10 euros?')
   },
 
-  'parallel branches and a removed step that has only failed fit': async ({ jobs, hand }) => {
+  'parallel branches and a further branch fit': async ({ jobs, hand }) => {
     const ran: string[] = []
     const branch = async ({ step }: RunningJob, name: string, fails: number) => {
       for (const at of range(3))
@@ -146,12 +122,11 @@ export const deployCases: Cases = {
         )
     }
     const worker = hand.jobs.work('q', (job) =>
-      Promise.all([
-        job.step('late', () => setTimeout(200)).then(() => branch(job, 'a', 0)),
-        branch(job, 'b', 3),
-      ]),
+      Promise.all([job.step('late', () => setTimeout(200)), branch(job, 'b', 3)]).then(() =>
+        assert.fail(),
+      ),
     )
-    const job = await jobs.submit('q')
+    const job = await jobs.submit('q', 0, { attempts: 1 })
     await assert.rejects(job.result(), { code: 'JOB_DEAD' })
     await worker.close()
     const fixed = (job: RunningJob) =>
@@ -245,7 +220,7 @@ export const deployCases: Cases = {
       }
       await job.receive('delivered', { from: [job.submitter] })
     }
-    const options = { onChangedCode: 'wait', keepRunsMs: 0 } as const
+    const options = { keepRunsMs: 0 } as const
     const old = hand.jobs.work('q', saving('pay', true), options)
     const job = await jobs.submit('q')
     await asleep(job)
@@ -259,6 +234,25 @@ export const deployCases: Cases = {
     assert.deepEqual(paid, ['pay'])
   },
 
+  'a step after the first checkpoint is checked, although no call came before it': async ({
+    jobs,
+    hand,
+  }) => {
+    const paid: string[] = []
+    const saving = (name: string) => async (job: RunningJob) => {
+      if (job.checkpoint === undefined) await job.save(1)
+      return await paying(name, paid)(job)
+    }
+    const old = hand.jobs.work('q', saving('pay'))
+    const job = await jobs.submit('q')
+    await asleep(job)
+    await old.close()
+    hand.jobs.work('q', saving('charge'))
+    await job.send('delivered')
+    await changeOf(job)
+    assert.deepEqual(paid, ['pay'])
+  },
+
   'a stricter contract of a child that has ended lets its parent wait': async ({ jobs, hand }) => {
     const parent = (output: z.ZodType) => async (job: RunningJob) => {
       await job.child('read', contract({ name: 'leaf', output }), undefined)
@@ -269,7 +263,7 @@ export const deployCases: Cases = {
     const job = await jobs.submit('q')
     await eventually(async () => (await job.status()).sleep?.messages.length)
     await old.close()
-    const strict = hand.jobs.work('q', parent(z.string()), { onChangedCode: 'wait' })
+    const strict = hand.jobs.work('q', parent(z.string()))
     await job.send('delivered')
     assert.match(`${(await changeOf(job)).question}`, /has refused the job .* contract/)
     await strict.close()

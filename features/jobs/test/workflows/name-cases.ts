@@ -126,7 +126,7 @@ export const nameCases: Cases = {
     const job = await jobs.submit('q', 7)
     await asleep(job)
     await old.close()
-    hand.jobs.work(stricter, () => 2, { onChangedCode: 'wait' })
+    hand.jobs.work(stricter, () => 2)
     await job.send('go')
     await eventually(async () =>
       /code has changed.*its contract/.test(`${(await job.status()).error}`),

@@ -85,7 +85,7 @@ export const stepCases: Cases = {
     const calls: number[] = []
     hand.jobs.work('q', async ({ step, sleep, attempt }) => {
       const late = step('late', () => assert.ok(calls.push(attempt) > 2))
-      for (const at of range(2)) await sleep(`nap ${attempt} ${at}`, 0)
+      for (const at of range(2)) await sleep(`nap ${at}`, 0)
       await late
     })
     const job = await jobs.submit('q', 0, { ...quickly, attempts: 2 })

@@ -10,6 +10,7 @@ import { cleanUpCases } from './clean-up-cases.ts'
 import { deployCases } from './deploy-cases.ts'
 import { liveCases } from './live-cases.ts'
 import { nameCases } from './name-cases.ts'
+import { outsideCases } from './outside-cases.ts'
 import { queueCases } from './queue-cases.ts'
 import { scheduleCases } from './schedule-cases.ts'
 import { stepCases } from './step-cases.ts'
@@ -31,6 +32,7 @@ export function workflowSuite(
     ...answerCases,
     ...liveCases,
     ...deployCases,
+    ...outsideCases,
     ...nameCases,
     ...treeCases,
   },

@@ -60,12 +60,11 @@ for (const end of ['closed', 'killed'])
     assert.equal((await job.status()).failures, 0)
   })
 
-test('a program gets its own warnings, and an own worker continues its job after a kill', async () => {
+test('an own worker continues the job of a program after a kill', async () => {
   using home = newHome()
   await using agent = await openAgent(home.path)
   await using program = start('worker', home.path)
   await (await agent.jobs.submit('q', 0, { backoffMs: 0 })).result()
-  await program.printed('JOB_STEP_REPEATED')
   const job = await agent.jobs.submit('killed')
   await program.printed('in the second step')
   await program.kill()

@@ -710,19 +710,8 @@ public abstract class JobMethods {
             return this;
         }
 
-        public JobWorkParams legacySteps(boolean legacySteps) {
-            fields.put("legacySteps", legacySteps);
-            return this;
-        }
-
         public JobWorkParams version(long version) {
             fields.put("version", version);
-            return this;
-        }
-
-        /** It is one of {@code warn}, {@code wait}. */
-        public JobWorkParams onChangedCode(String onChangedCode) {
-            fields.put("onChangedCode", onChangedCode);
             return this;
         }
 
@@ -1266,6 +1255,9 @@ public abstract class JobMethods {
      * @param attempt It is set if the step has to run.
      * @param isCancelled True if the job only cleans up.
      * @param isAbandoned True if an earlier run has sent {@code abandon} for this call.
+     * @param index That of a stored outcome in the journal.
+     * @param unreachedIndex That of the first stored call that the run has not made.
+     * @param graceMs How long to wait for that call.
      */
     public record JobStepAnswer(
             Boolean isOpen,
@@ -1274,6 +1266,9 @@ public abstract class JobMethods {
             Boolean isCancelled,
             Boolean isAbandoned,
             Long order,
+            Long index,
+            Long unreachedIndex,
+            Long graceMs,
             Object value,
             String from,
             String code,
@@ -1289,6 +1284,9 @@ public abstract class JobMethods {
                     Fields.optional(fields.get("isCancelled"), Fields::flag),
                     Fields.optional(fields.get("isAbandoned"), Fields::flag),
                     Fields.optional(fields.get("order"), Fields::integer),
+                    Fields.optional(fields.get("index"), Fields::integer),
+                    Fields.optional(fields.get("unreachedIndex"), Fields::integer),
+                    Fields.optional(fields.get("graceMs"), Fields::integer),
                     fields.get("value"),
                     Fields.optional(fields.get("from"), Fields::text),
                     Fields.optional(fields.get("code"), Fields::text),

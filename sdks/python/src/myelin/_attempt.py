@@ -36,7 +36,6 @@ from ._step_execution import current_step
 from ._step_rules import StepRules
 from ._steps import Steps
 from ._threads import Threads
-from ._warnings import warn_once
 from .errors import AgentGone, MyelinError, Refused
 from .running_job import RunningJob
 
@@ -76,10 +75,8 @@ class Attempt:
         self._shares_stacks: bool = received.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
         self._facts = RunFacts(received)
-        can_be_live = received.get("canBeLive", False)
         host = RunHost(
             link.loop,
-            can_be_live,
             worker.rules,
             self.abort,
             self._clean_up,
@@ -163,16 +160,12 @@ class Attempt:
         if received["kind"] == "asleep":
             self.is_asleep = True
             self._facts.end_span()
-            if not self._worker.rules.has_keep_runs:
-                warn_once("JOB_RUN_KEPT")
         elif received["kind"] == "awake":
             self.is_asleep = False
             self._facts.renew(received)
             self._scheduler.hear(has_woken=True)
         elif received["kind"] == "news":
             self._scheduler.hear()
-        elif received["kind"] == "changed":
-            log.warning("%r: %s", self.job, received["message"].replace("onChangedCode", "on_changed_code"))
 
     def _is_resumable(self) -> bool:
         return self._facts.allow_resuming and (not self.has_thread or self._worker.can_spare_thread())
@@ -210,6 +203,7 @@ class Attempt:
                 raise error
         if inspect.isgenerator(result):
             result = await self._in_thread(partial(self._stream_plainly, result), threads)
+        await self._scheduler.finish_unawaited()
         self._steps.check_return()
         return self.job._result if result is None else result
 
@@ -239,9 +233,11 @@ class Attempt:
                 return None, None
             result = await work if inspect.isawaitable(work) else work
             result = await self._stream(result) if inspect.isasyncgen(result) else result
-            self._task = None
             # A generator is the rest of the handler, and may call steps.
             if not inspect.isgenerator(result):
+                self._task = asyncio.current_task()
+                await self._scheduler.finish_unawaited()
+                self._task = None
                 await self._steps.end_tasks()
             return result, None
         except BaseException as error:

@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
-from ._task_graph import Task, Timeout, awaited_by, context_of, held_by, timeouts_of
+from ._task_graph import Task, Timeout, awaited_by, context_of, held_by, is_in_as_completed, timeouts_of
 from ._threads import running_loop
 
 Awaited = TypeVar("Awaited")
@@ -31,6 +31,7 @@ class HandlerTasks:
         self._main: Task | None = None
         self._thread: threading.Thread | None = None
         self._bare: weakref.WeakSet[Any] = weakref.WeakSet()
+        self._awaited: weakref.WeakSet[Task] = weakref.WeakSet()
         self._lock = threading.Lock()
         self._left: dict[Loop, dict[Task, Callable[[], bool]]] = {}
 
@@ -53,6 +54,32 @@ class HandlerTasks:
 
     def is_awaited(self, task: Task) -> bool:
         return task is self._main or any(task in awaited_by(other) for other in self._beside(task))
+
+    def was_awaited(self, task: Task) -> bool:
+        """Only the tasks of an ``async`` handler can outlast it."""
+        return self._main is None or task is self._main or task in self._awaited
+
+    def find_awaited(self, tasks: set[Task]) -> set[Task]:
+        """Those that the handler awaits now. ``as_completed`` hides its own, so it stands for all."""
+        found = self.awaited_by_main()
+        if any(is_in_as_completed(one) for one in found if one.get_coro() not in self._bare):
+            found |= tasks
+        self._awaited.update(found)
+        return found
+
+    def awaited_by_main(self) -> set[Task]:
+        """The handler's own task, and those that it waits for, also through others."""
+        found: set[Task] = set()
+        todo = [self._main] if self._main is not None and self._main.get_loop() is running_loop() else []
+        while todo:
+            if (task := todo.pop()) not in found:
+                found.add(task)
+                todo.extend(() if task.get_coro() in self._bare else awaited_by(task))
+        return found
+
+    def held_beside(self, task: Task) -> set[Task]:
+        """The tasks that the handler may await later."""
+        return set(self._beside(task)) if self._main is None else held_by(self._main)
 
     def timeouts_over(self, waiting: Collection[Task]) -> Iterator[Timeout]:
         """The timeouts of asyncio that are set to end the wait for one of these tasks."""

@@ -43,7 +43,7 @@ class LoopSteps:
     async def call_beside_tasks(self, function: Callable[[], Any]) -> Any:
         """Each step is stored before the next begins, so that a crash repeats only one."""
         host, loop = self._host, asyncio.get_running_loop()
-        holds_up_beats = host.is_live and loop is host.loop
+        holds_up_beats = loop is host.loop
         async with self._turns.setdefault(loop, asyncio.Lock()):
             finish = self._scheduler.last_finish
             if finish is not None and not finish.done():

@@ -32,8 +32,8 @@ class Call:
     """Gets the outcome, or the ``attempt`` of a step that has to run."""
     task: Task | None = None
     waiter: asyncio.Future[dict[str, Any]] | None = None
-    has_options: bool = False
-    was_open: bool = False
+    over: Future[None] = field(default_factory=promise)
+    """Ends when its caller has left it."""
 
     @property
     def is_wait(self) -> bool:
@@ -67,19 +67,12 @@ class RunHost:
 
     loop: asyncio.AbstractEventLoop
     """That of the agent, in which ``abort`` is called."""
-    can_be_live: bool
-    """False for an earlier agent, which has no options for steps, no news and no runs in memory."""
     rules: StepRules
     abort: Callable[[MyelinError], None]
     cancel: Callable[[], None]
     """Tells the handler that it only cleans up."""
     is_resumable: Callable[[], bool]
     blocking: Blocking
-
-    @property
-    def is_live(self) -> bool:
-        """The rules of ``legacy_steps`` are those of an earlier agent."""
-        return self.can_be_live and not self.rules.legacy_steps
 
 
 class Failures:
@@ -94,12 +87,12 @@ class Failures:
         self._unreported.append((call.name, task))
         if task is not None:
             # The handler may get it in a later run, so asyncio must not log it as lost.
-            task.add_done_callback(_has_unseen_exception)
+            task.add_done_callback(has_unseen_exception)
 
     def take_seen(self) -> Iterator[str]:
         unreported, self._unreported = self._unreported, []
         for name, task in unreported:
-            if task is not None and _has_unseen_exception(task):
+            if task is not None and has_unseen_exception(task):
                 self._unreported.append((name, task))
             else:
                 yield name
@@ -111,7 +104,7 @@ def refusal_of_abandoned(calls: Iterable[Call]) -> str:
     return f'an earlier run has cancelled the wait "{name}", and this one still needs it; {mend}'
 
 
-def _has_unseen_exception(task: Task) -> bool:
+def has_unseen_exception(task: Task) -> bool:
     """An exception that was raised again has a further frame at the head of its traceback."""
     error = task.exception() if task.done() and not task.cancelled() else None
     frames = None if error is None else error.__traceback__

@@ -46,14 +46,6 @@ def copy_from(stored: Any, raised: BaseException | None) -> Exception | None:
     return copies[0] if copies else None
 
 
-def is_lossy(copy: BaseException | None, raised: BaseException) -> bool:
-    """Whether a handler could tell the copy from the exception, by its class or a missing field."""
-    if copy is None or not isinstance(copy, type(raised)):
-        return True
-    has_plain_args = raised.args in (copy.args, ())
-    return not has_plain_args or any(not hasattr(copy, name) for name in vars(raised))
-
-
 def _class_names(kind: type[BaseException]) -> list[str]:
     return [one.__name__ for one in kind.__mro__ if one not in (BaseException, object)]
 

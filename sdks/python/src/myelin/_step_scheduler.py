@@ -18,12 +18,16 @@ from typing import Any
 
 from ._handler_tasks import HandlerTasks
 from ._pace import Pace
+from ._replay_grace import ReplayGrace
 from ._reports import Reports, promise
-from ._step_calls import Call, Failures, RunHost, refusal_of_abandoned
+from ._step_calls import Call, Failures, RunHost, has_unseen_exception, refusal_of_abandoned
+from ._task_graph import Task
 from ._threads import running_loop
 from ._wait_timeouts import Sleep, WaitTimeouts
-from ._warnings import Code
 from .errors import MyelinError
+
+# A task that has got its outcome ends, or comes to its next call, within so many turns.
+_TURNS = 8
 
 
 class StepScheduler:
@@ -42,13 +46,17 @@ class StepScheduler:
         self._waiting: dict[Call, None] = {}
         self._open: dict[str, Call] = {}
         self._running: set[Call] = set()
-        # The steps that were running when the handler last got the end of an open wait.
-        self._overtaken: set[Call] = set()
+        self._grace = ReplayGrace(self.tasks, self._timeouts, host.loop, self._look_again)
+        # The tasks with steps or children that the handler has not been seen to await.
+        self._unawaited: set[Task] = set()
+        self._is_finishing = False
+        self._is_listening = False
         # A heap by stored order. It may still have calls that have left.
         self._ready: list[tuple[int, int, Call, dict[str, Any]]] = []
         self._failures = Failures(self.tasks)
         self._numbers = count()
         self._delivered = 0
+        self._progress = 0
         self._has_news = False
         self._has_new_wait = False
         self._is_retry_of_steps = True
@@ -66,34 +74,46 @@ class StepScheduler:
             steps = [call for call in (*self._waiting, *self._running) if call.has_effect]
             return [call for call in steps if call.state != "ready" and not call.is_unwanted]
 
-    def warn(self, code: Code, call: Call) -> None:
-        """A step with options was written for the current rules."""
-        if not call.has_options:
-            self._host.rules.warn(code)
-
-    def warn_if_overtaken(self) -> None:
+    def note_awaited(self) -> None:
+        """Call it in the handler's event loop. A task that the handler has once awaited may lose a race."""
         with self._lock:
-            for call in self._overtaken:
-                self.warn("JOB_STEP_OVERTAKEN", call)
+            if self._unawaited:
+                self._unawaited -= self.tasks.find_awaited(self._unawaited)
+
+    async def finish_unawaited(self) -> None:
+        """The handler has returned. Waits for the steps and children that it has never awaited, and raises a
+        failure of theirs that it has not seen."""
+        if self._draining is not None:
+            return
+        self._is_finishing = True
+        while self._stopped is None and not self.is_retrying and (left := self._left_unawaited()):
+            await asyncio.wait([asyncio.wrap_future(call.over) for call in left])
+            for _ in range(_TURNS):
+                await asyncio.sleep(0)
+        for task in self._unawaited.copy():
+            if has_unseen_exception(task) and isinstance(error := task.exception(), Exception):
+                raise error
+
+    def _left_unawaited(self) -> list[Call]:
+        with self._lock:
+            calls = (call for call in (*self._waiting, *self._running) if call.has_effect)
+            left = (call for call in calls if call.task is None or call.task in self._unawaited)
+            return [call for call in left if not call.is_unwanted]
 
     def ask(self, call: Call) -> None:
         with self._lock:
-            self.warn_if_overtaken()
             if self._enter(call) and self._retry_ms is None and self._draining is None:
                 self._ask_first(call)
+            if call.has_effect and call.task is not None and not self.tasks.was_awaited(call.task):
+                self._unawaited.add(call.task)
+            self._progress += 1
             self._pace.changed()
 
     def finish(self, call: Call, action: str, params: dict[str, Any]) -> None:
         """The function of a step has ended. ``action`` is ``finish`` or ``postpone``."""
         with self._lock:
-            self._overtaken.discard(call)
-            if not self._enter(call):
-                return
-            if action == "finish" or self._host.is_live:
+            if self._enter(call):
                 self._ask_about(call, action, params)
-            else:
-                self._take(call, action, {})
-                self._pace.changed()
 
     def report_seen(self) -> None:
         """Call it before the handler goes on, since that makes the failures final that it has seen."""
@@ -114,7 +134,10 @@ class StepScheduler:
         """The call has returned, or its task was cancelled."""
         with self._lock:
             self._forget(call)
+            self._progress += 1
             self._pace.changed()
+        if not call.over.done():
+            call.over.set_result(None)
 
     def hear(self, *, has_woken: bool = False) -> None:
         """Open calls may have ended."""
@@ -122,6 +145,7 @@ class StepScheduler:
             self._has_news = True
             if has_woken:
                 self._retry_ms, self._is_retry_of_steps = None, True
+                self._progress += 1
                 self._ask_due()
                 for call in [one for one in self._waiting if one.state == "unasked"]:
                     self._ask_first(call)
@@ -220,7 +244,7 @@ class StepScheduler:
         self._send("due", {}, ask_again)
 
     def _abandon(self, call: Call) -> None:
-        if self._host.is_live and self._stopped is None and self._draining is None:
+        if self._stopped is None and self._draining is None:
             self._send("abandon", {"name": call.name}, lambda _: None)
 
     def _send(self, action: str, params: dict[str, Any], take: Callable[[dict[str, Any]], None]) -> None:
@@ -232,15 +256,16 @@ class StepScheduler:
                     take(asked.result() or {})
                 self._pace.release()
 
-        live = {"isLive": True} if self._host.is_live else {}
         self._pace.hold()
-        asked = self._reports.ask("job-step", action=action, **params, **live)
+        asked = self._reports.ask("job-step", action=action, isLive=True, **params)
         asked.add_done_callback(answered)
         if action == "finish":
             self.last_finish = asked
 
     def _take(self, call: Call, action: str, answer: dict[str, Any]) -> None:
         self._running.discard(call)
+        if answer:
+            self._grace.take(answer)
         if call not in self._waiting:
             if "order" not in answer:
                 self._abandon(call)
@@ -249,15 +274,13 @@ class StepScheduler:
         elif "order" in answer:
             call.state = "ready"
             heapq.heappush(self._ready, (answer["order"], next(self._numbers), call, answer))
-        elif "attempt" in answer or (action == "begin" and not self._host.is_live):
+        elif "attempt" in answer:
             call.state = "running"
             self._running.add(call)
             del self._waiting[call]
-            call.answer.set_result({"attempt": answer.get("attempt", 1)})
+            call.answer.set_result({"attempt": answer["attempt"]})
         else:
-            if action == "finish":
-                self.warn("JOB_STEP_REPEATED", call)
-            call.state, call.was_open = "open", True
+            call.state = "open"
             self._open[call.name] = call
 
     def _has_work(self) -> bool:
@@ -267,6 +290,7 @@ class StepScheduler:
     def _advance(self) -> None:
         while self._ready and self._ready[0][2].state != "ready":
             heapq.heappop(self._ready)
+        self.note_awaited()
         is_idle = not (self._ready or self._running)
         is_strict = self._has_new_wait or is_idle
         if self._draining is None and (is_strict or self._timeouts.is_worth_a_look(self._waiting)):
@@ -277,6 +301,8 @@ class StepScheduler:
                 return self.refuse(refusal)
         if self._has_news and self._draining is None and self._retry_ms is None:
             self._ask_due()
+        elif self._stays_awake():
+            return
         elif self._ready:
             self._settle(*heapq.heappop(self._ready)[2:])
         elif self._running:
@@ -286,12 +312,29 @@ class StepScheduler:
         elif not self._draining.done():
             self._draining.set_result(None)
 
+    def _stays_awake(self) -> bool:
+        """Whether the handler may go on by itself, and the next outcome or the sleep has to wait for that."""
+        if self._running or self._draining is not None or self._retry_ms is not None:
+            return False
+        if any(call.state == "ready" and not self._grace.is_early(one) for *_, call, one in self._ready):
+            return False
+        if self._is_finishing or not self._grace.lasts(self._progress, self._waiting):
+            self._is_listening = False
+            return False
+        if not self._is_listening:
+            # The agent then sends news, although no step is running.
+            self._is_listening = True
+            self._ask_due()
+        return True
+
+    def _look_again(self) -> None:
+        with self._lock:
+            self._pace.changed()
+
     def _settle(self, call: Call, outcome: dict[str, Any]) -> None:
         """The next outcome follows when this call leaves."""
         call.state = "over"
         self._delivered += 1
-        if call.is_wait and call.was_open:
-            self._overtaken = set(self._running)
         del self._waiting[call]
         if outcome.get("needsDelivery"):
             self._reports.ask("job-step", action="deliver", name=call.name)
@@ -305,7 +348,7 @@ class StepScheduler:
         if self._retry_ms is None and not self._open:
             return self.refuse(refusal_of_abandoned(self._waiting))
         self.report_seen()
-        params = {"isResumable": self._host.is_resumable()} if self._host.is_live else {}
+        params = {"isResumable": self._host.is_resumable()}
         retry = {"delayMs": self._retry_ms, "isOfSteps": self._is_retry_of_steps}
         # This hold stays until the agent wakes the run.
         self._pace.hold()

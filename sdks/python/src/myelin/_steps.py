@@ -19,11 +19,10 @@ from ._loop_steps import LoopSteps
 from ._msgpack import Packed
 from ._reports import Reports
 from ._step_calls import Call, RunHost
-from ._step_errors import copy_from, describe, is_lossy
+from ._step_errors import copy_from, describe
 from ._step_execution import Asleep, AsyncStep, NeedsLoop, StepExecution, StepWork, current_step
 from ._step_scheduler import StepScheduler
 from ._threads import Threads, running_loop
-from ._warnings import warn_once
 from .errors import MyelinError, Refused
 from .signals import Signal
 
@@ -68,13 +67,9 @@ class Steps:
 
     def step(self, name: str, function: Callable[[], Any], options: dict[str, Any]) -> Any:
         self._refuse_nesting()
-        if options and self._host.rules.legacy_steps:
-            self.scheduler.refuse("options of a step need a worker without legacy_steps")
-        if options:
-            self.require_live("options for steps")
         if options.get("isCleanUp") and not self._host.rules.cleans_up:
             self.scheduler.refuse(f'the clean-up "{name}" needs a worker with the option cleans_up')
-        call = Call(name, "begin", {"options": options} if options else {}, has_options=bool(options))
+        call = Call(name, "begin", {"options": options} if options else {})
         limit_ms, is_clean_up = options.get("timeLimitMs"), bool(options.get("isCleanUp"))
         add = partial(self._add, name)
         work = StepWork(function, add, self._open_threads, limit_ms, is_clean_up, self._host.rules)
@@ -112,10 +107,9 @@ class Steps:
 
     def check_return(self) -> None:
         """Raises if the job would be done without a step that its handler has called."""
-        if self._host.rules.legacy_steps or self.scheduler.is_retrying or self._signal.is_set():
+        if self.scheduler.is_retrying or self._signal.is_set():
             return
         self._has_returned = True
-        self.scheduler.warn_if_overtaken()
         left = [call for call, work in self._unstarted.copy().items() if _is_created(work)]
         for call in left:
             self._unstarted.pop(call).close()
@@ -126,12 +120,6 @@ class Steps:
                 text = f'the {kind} "{call.name}" has not run, because its handler does not await it'
                 log.error("the job %s has failed: %s", self._job_id, text)
                 raise Refused(text)
-        if left:
-            warn_once("JOB_NOT_AWAITED")
-
-    def require_live(self, what: str) -> None:
-        if not self._host.can_be_live:
-            self.scheduler.refuse(f"the agent of this worker knows no {what}; upgrade it")
 
     def set_signals(self, reason: MyelinError, *, spares_clean_ups: bool = False) -> None:
         with self._lock:
@@ -174,7 +162,9 @@ class Steps:
     def _calling(self, call: Call) -> Generator[None, None, None]:
         self._unstarted.pop(call, None)
         if self._has_returned:
-            warn_once("JOB_NOT_AWAITED")
+            log.warning(
+                "the job %s has ended before its call %r, which does not run", self._job_id, call.name
+            )
         try:
             self.scheduler.ask(call)
             yield
@@ -197,6 +187,7 @@ class Steps:
         ending: dict[str, Any] = {}
         with self._calling(call):
             while "attempt" in (answer := await call.next_answer()):
+                self.scheduler.note_awaited()
                 is_main = self.scheduler.tasks.is_main(call.task)
                 with self._working(call, work, answer["attempt"], ending) as step:
                     ending["value"] = await step.run(self._loop_steps, is_in_own_task=is_main)
@@ -240,10 +231,6 @@ class Steps:
             return {"error": "it is async"}
         text, is_unstorable = reason_of(error, with_causes=False), isinstance(error, Unstorable)
         is_refusal = isinstance(error, Refused) and not is_unstorable
-        if not self._host.is_live:
-            if is_unstorable:
-                self.scheduler.refuse(text)
-            return {"error": text, "isFinal": is_refusal}
         if not is_refusal and not self._signal.is_set():
             what = "attempt %d of the step %r of the job %s has failed"
             log.warning(
@@ -257,19 +244,11 @@ class Steps:
 
     def _result_of(self, call: Call, outcome: dict[str, Any], raised: BaseException | None) -> Any:
         if outcome.get("isAbandoned"):
-            self.scheduler.warn("JOB_STEP_CANCELLED", call)
             # A race would have cancelled it again by now, so it was a timeout.
             raise asyncio.TimeoutError(f"{outcome['message']} in an earlier run")
         if "code" not in outcome:
             return outcome.get("value")
-        if not self._host.is_live:
-            return value_of(outcome, raised)
-        copy = copy_from(outcome.get("value"), raised)
-        if isinstance(raised, Unstorable):
-            self.scheduler.warn("JOB_STEP_UNSTORABLE", call)
-        elif raised is not None and not outcome["isFinal"] and is_lossy(copy, raised):
-            self.scheduler.warn("JOB_CAUSE_COPIED", call)
-        return value_of(outcome, copy)
+        return value_of(outcome, copy_from(outcome.get("value"), raised))
 
     def _add(self, name: str, part: Packed) -> Future[None] | None:
         with self._lock:

@@ -13,14 +13,17 @@ from collections.abc import Callable, Iterable, Iterator
 from contextvars import Context
 from dataclasses import dataclass
 from types import AsyncGeneratorType, CoroutineType, FrameType, FunctionType, GeneratorType, MethodType
-from typing import Any, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 Task: TypeAlias = "asyncio.Task[Any]"
+OutsideWait: TypeAlias = Literal["asyncio", "library", "lock", "event"]
+"""A timer, thread or I/O of asyncio, a future of other code, a lock or semaphore, or an event or queue."""
 
 # Python 3.10 has neither.
 _GROUP: Any = getattr(asyncio, "TaskGroup", ())
 _TIMEOUT: Any = getattr(asyncio, "Timeout", ())
 _TIMED_CODES = (asyncio.wait.__code__, asyncio.wait_for.__code__)
+_ANYIO = "anyio._backends._asyncio"
 # What ``await`` makes of a future or a generator. These types have no public names.
 _WRAPPERS = {
     *("FutureIter", "anext_awaitable", "coroutine_wrapper"),
@@ -53,6 +56,26 @@ def held_by(task: Task) -> set[Task]:
     return _tasks_among(_walk([task.get_coro()], _held)) - {task}
 
 
+def is_in_as_completed(task: Task) -> bool:
+    return any(
+        _is_of(frame, "asyncio.tasks") and frame.f_code.co_name == "_wait_for_one" for frame in _frames(task)
+    )
+
+
+def outside_wait_of(task: Task) -> OutsideWait | None:
+    """None if it waits for tasks."""
+    frames = _frames(task)
+    if task.done() or not frames or awaited_by(task) or is_in_as_completed(task):
+        return None
+    inner = frames[-1]
+    if not _is_of(inner, "asyncio.locks", "asyncio.queues"):
+        return "asyncio" if inner.f_globals.get("__package__") == "asyncio" else "library"
+    if inner.f_code.co_name == "acquire":
+        return "lock"
+    # The sockets of AnyIO wait in an event.
+    return "library" if any(_is_of(frame, _ANYIO) for frame in frames) else "event"
+
+
 def timeouts_of(task: Task) -> Iterator[Timeout]:
     for timed in filter(_has_timeout, _walk([task.get_coro()], _awaited)):
         inner = _walk(
@@ -61,6 +84,20 @@ def timeouts_of(task: Task) -> Iterator[Timeout]:
         is_wait = isinstance(timed, CoroutineType) and timed.cr_code is asyncio.wait.__code__
         frame = _suspension(timed.cr_await)[0] if is_wait else None
         yield Timeout(task, _tasks_among(inner) | {task}, frame and dict(frame.f_locals))
+
+
+def _frames(task: Task) -> list[FrameType]:
+    """Those in which it is suspended, the innermost last."""
+    inner = _walk([task.get_coro()], lambda one: _awaited(one) if _is_wrapper(one) else _suspension(one)[1:])
+    return [frame for one in inner if (frame := _suspension(one)[0]) is not None]
+
+
+def _is_of(frame: FrameType, *modules: str) -> bool:
+    return frame.f_globals.get("__name__") in modules
+
+
+def _is_wrapper(one: Any) -> bool:
+    return type(one).__name__ in _WRAPPERS
 
 
 def _tasks_among(things: Iterable[Any]) -> set[Task]:
@@ -97,7 +134,7 @@ def _awaited(one: Any) -> Iterable[Any]:
         # Only a callback links the future of ``shield`` with its task.
         is_of_asyncio = one.__module__ == "asyncio.tasks"
         return gc.get_referents(*one.__closure__ or ()) if is_of_asyncio else ()
-    is_open = isinstance(one, (list, set, tuple, dict, _GROUP)) or type(one).__name__ in _WRAPPERS
+    is_open = isinstance(one, (list, set, tuple, dict, _GROUP)) or _is_wrapper(one)
     return gc.get_referents(one) if is_open else ()
 
 

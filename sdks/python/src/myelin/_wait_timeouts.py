@@ -46,6 +46,10 @@ class WaitTimeouts:
                 return True
         return False
 
+    def is_ticking(self, tasks: Collection[Task]) -> bool:
+        """Whether a timer of asyncio is going to end the wait for one of these tasks."""
+        return any(_waiter_of(one) not in self._stored for one in self._tasks.timeouts_over(tasks))
+
     def refusal(self, calls: Collection[Call]) -> str | None:
         waits = _names_of_waits(calls)
         for timeout in self._tasks.timeouts_over(waits):

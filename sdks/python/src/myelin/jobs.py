@@ -9,7 +9,7 @@ import builtins
 import logging
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
 
 from . import _fork, _tracing
 from ._attempt import JobHandler, Spawn
@@ -49,24 +49,18 @@ class WorkOptions(TypedDict, total=False):
     if a handler blocks the event loop, or holds the GIL, for longer."""
     keep_runs: float
     """How long a long run stays in memory while its job sleeps, so that it need not be replayed. Its ``with``
-    and ``finally`` wait meanwhile. The default is 30."""
+    and ``finally`` wait meanwhile. The default is 0."""
     cleans_up: bool
     """A cancellation does not abort the handler. Its steps and waits raise ``JOB_CANCELLED``, and only steps
     with ``is_clean_up`` still run."""
     version: int
     """New jobs go to the highest version among the workers, and stay with it from their first step or wait.
     The default is 1."""
-    on_changed_code: Literal["warn", "wait"]
-    """What a job does whose stored steps the handler no longer comes to. With ``"wait"``, it waits for a
-    person or for a worker whose code fits. The default, ``"warn"``, reports that and continues."""
     skips_time: bool
     """For tests: sleeps, timeouts and the delays between attempts of steps pass at once."""
     parallel_steps: bool
     """Plain functions that an ``async`` handler runs as steps in other tasks, as under ``gather``, get
     threads. Otherwise they run in the event loop, one after the other. The default is ``cleans_up``."""
-    legacy_steps: bool
-    """True gives steps the rules of the first build of 0.3.0 (docs/reference/stability.md). False gives the
-    current rules, as the default does, but without the warnings about their differences."""
 
 
 class Jobs:
@@ -335,26 +329,21 @@ def _work_terms(
     at: str | None = None,
     grace: float = GRACE_SECONDS,
     lease: float | None = LEASE_SECONDS,
-    keep_runs: float | None = None,
+    keep_runs: float = 0,
     cleans_up: bool = False,
     version: int | None = None,
-    on_changed_code: str | None = None,
     skips_time: bool = False,
     parallel_steps: bool | None = None,
-    legacy_steps: bool | None = None,
 ) -> tuple[dict[str, Any], StepRules]:
     """The parameters of ``job-work``, and what only this package needs to know."""
     name, contract = queue_parts(queue)
     if not isinstance(name, str):
         raise TypeError('the queue must be a text or a contract, as in: @agent.jobs.worker("summarise")')
-    if legacy_steps and on_changed_code == "wait":
-        raise ValueError("a worker with legacy_steps cannot wait for changed code")
     lease_ms = span_from(0.2, "lease", lease)
     params = given(queue=name, concurrency=concurrency, at=at, graceMs=span(grace), leaseMs=lease_ms)
-    # An earlier agent refuses these, so the agent has their defaults.
     params |= given(keepRunsMs=span(keep_runs), cleansUp=cleans_up or None, skipsTime=skips_time or None)
-    params |= given(version=version, onChangedCode=on_changed_code)
-    return params, StepRules(cleans_up, legacy_steps, parallel_steps, keep_runs is not None, contract)
+    params |= given(version=version)
+    return params, StepRules(cleans_up, parallel_steps, contract)
 
 
 def _copy(labels: Mapping[str, str] | None) -> Any:

@@ -654,6 +654,12 @@ JobStepAnswer = TypedDict(
         # True if an earlier run has sent `abandon` for this call.
         "isAbandoned": "NotRequired[bool]",
         "order": "NotRequired[int]",
+        # That of a stored outcome in the journal.
+        "index": "NotRequired[int]",
+        # That of the first stored call that the run has not made.
+        "unreachedIndex": "NotRequired[int]",
+        # How long to wait for that call.
+        "graceMs": "NotRequired[int]",
         "value": "NotRequired[Any]",
         "from": "NotRequired[str]",
         "code": "NotRequired[str]",

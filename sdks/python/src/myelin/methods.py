@@ -1676,9 +1676,7 @@ class Methods(Caller):
         keep_runs_ms: int | None = None,
         cleans_up: bool | None = None,
         skips_time: bool | None = None,
-        legacy_steps: bool | None = None,
         version: int | None = None,
-        on_changed_code: Literal["warn", "wait"] | None = None,
         lease_ms: int | None = None,
         replay_of: str | None = None,
     ) -> Flow[dict[str, Any]]:
@@ -1697,9 +1695,7 @@ class Methods(Caller):
             keepRunsMs=keep_runs_ms,
             cleansUp=cleans_up,
             skipsTime=skips_time,
-            legacySteps=legacy_steps,
             version=version,
-            onChangedCode=on_changed_code,
             leaseMs=lease_ms,
             replayOf=replay_of,
         )

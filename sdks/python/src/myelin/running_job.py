@@ -167,8 +167,6 @@ class RunningJob:
             offered = choices if choices is None or isinstance(choices, str) else list(choices)
             params = {"options": given(type=type, choices=offered, timeoutMs=timeout_ms, **{"from": named})}
             asked = {} if question is None else {"value": pack("question", question)}
-        if asked:
-            self._steps.require_live("questions")
         return self._steps.wait("receive", name, params | asked, _message_from)
 
     def child(

@@ -253,7 +253,7 @@ class WorkerSession:
 
 async def _open_channel(terms: Terms, link: Link) -> tuple[Flow[Any], int]:
     """Starts a worker in the agent, and returns its offers and its number."""
-    with needing("keep_runs, cleans_up, skips_time, version, on_changed_code or replay"):
+    with needing("keep_runs, cleans_up, skips_time, version or replay"):
         offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
     try:
         ready = await anext(offers, None)

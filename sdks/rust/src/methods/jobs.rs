@@ -543,10 +543,7 @@ pub struct JobWorkParams {
     pub keep_runs_ms: Option<u64>,
     pub cleans_up: bool,
     pub skips_time: bool,
-    pub legacy_steps: bool,
     pub version: Option<u64>,
-    /// It is one of `warn`, `wait`.
-    pub on_changed_code: Option<String>,
     /// How long the program may be silent before its jobs go to other workers.
     pub lease_ms: Option<u64>,
     /// A text of `job-export`. The worker then replays only that job, runs no step, and ends with
@@ -564,9 +561,7 @@ impl Encode for JobWorkParams {
             .with("keepRunsMs", &self.keep_runs_ms)
             .flag("cleansUp", self.cleans_up)
             .flag("skipsTime", self.skips_time)
-            .flag("legacySteps", self.legacy_steps)
             .with("version", &self.version)
-            .with("onChangedCode", &self.on_changed_code)
             .with("leaseMs", &self.lease_ms)
             .with("replayOf", &self.replay_of)
             .end()
@@ -1172,6 +1167,12 @@ pub struct JobStepAnswer {
     /// True if an earlier run has sent `abandon` for this call.
     pub is_abandoned: Option<bool>,
     pub order: Option<u64>,
+    /// That of a stored outcome in the journal.
+    pub index: Option<u64>,
+    /// That of the first stored call that the run has not made.
+    pub unreached_index: Option<u64>,
+    /// How long to wait for that call.
+    pub grace_ms: Option<u64>,
     pub value: Option<Json>,
     pub from: Option<String>,
     pub code: Option<String>,
@@ -1190,6 +1191,9 @@ impl Decode for JobStepAnswer {
             is_cancelled: fields.get("isCancelled"),
             is_abandoned: fields.get("isAbandoned"),
             order: fields.get("order"),
+            index: fields.get("index"),
+            unreached_index: fields.get("unreachedIndex"),
+            grace_ms: fields.get("graceMs"),
             value: fields.get("value"),
             from: fields.get("from"),
             code: fields.get("code"),

@@ -21,6 +21,8 @@ import { RelayedReports } from './relayed-reports.ts'
 export interface RunParts {
   readonly door: ProgramDoor<JobMethods>
   readonly methods: DoorMethods<JobMethods>
+  /** The number of the worker at its agent. */
+  readonly worker: number
   readonly terms: WorkTerms
   readonly admission: Admission
   readonly kept: KeptRuns
@@ -44,9 +46,15 @@ export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
     if (hasCode(error, 'JOB_UNREACHABLE')) attempt.lose(loss)
     throw hasCode(error, 'JOB_UNREACHABLE') ? loss : error
   }
-  const lease = leaseOf(given, (query, signal) =>
-    methods.call('job-lease', { ...query, run }, signal).catch(fail),
-  )
+  const ask: Ask = (query, signal) =>
+    methods.call('job-lease', { ...query, run }, signal).catch(fail)
+  const wake: Lease['wake'] = async (hold) =>
+    (
+      await methods
+        .call('job-wake', { ...hold, worker: parts.worker, from: given.from })
+        .catch(fail)
+    ).isWoken
+  const lease = { ...leaseOf(given, ask), wake }
   const reports = new RelayedReports({
     lease,
     send: (report) => methods.call('job-report', { ...report, run }).catch(fail),

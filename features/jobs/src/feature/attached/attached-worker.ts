@@ -9,7 +9,6 @@ import type { Attempt } from '../../attempt.ts'
 import { interruptions } from '../../attempt-relay.ts'
 import { type JobErrorCode, jobError } from '../../errors.ts'
 import { KeptRuns } from '../../kept-runs.ts'
-import { keepRunsMsDefault } from '../../limits.ts'
 import { runOptionsOf } from '../../run-options.ts'
 import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
@@ -70,10 +69,11 @@ export class AttachedWorker {
     const attempts = new Map<number, Attempt>()
     const stepless = new Map<number, AbortController>()
     const admission = new Admission(clock)
-    const kept = new KeptRuns(clock, runOptionsOf(terms.options).keepRunsMs ?? keepRunsMsDefault)
+    const kept = new KeptRuns(clock, runOptionsOf(terms.options).keepRunsMs)
     this.#kept = kept
     const loss = jobError('JOB_CLOSED', 'its worker or its agent has stopped')
     let timer: Timer | undefined
+    let worker = 0
     const beat = (): void => {
       timer = clock.setTimer(leaseMs / beatsPerLease, beat)
       void this.#tell?.('job-beat')
@@ -81,13 +81,14 @@ export class AttachedWorker {
     try {
       for await (const news of all)
         if (news.kind === 'ready') {
+          worker = news.worker
           // The channel ends too if one of these calls fails.
           this.#tell = (method, params) =>
-            methods.call(method, { ...params, worker: news.worker }).catch(() => {})
+            methods.call(method, { ...params, worker }).catch(() => {})
           beat()
         } else if (news.kind === 'lease' && !signal.aborted) {
           const vacated = () => void attempts.delete(news.run)
-          const parts = { door, methods, terms, admission, kept, loss, vacated }
+          const parts = { door, methods, worker, terms, admission, kept, loss, vacated }
           const attempt = relayedAttempt(news, parts)
           attempts.set(news.run, attempt)
           attempt.start()
