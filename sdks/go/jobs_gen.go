@@ -36,9 +36,7 @@ type JobSubmitParams struct {
 	Labels         any    `json:"labels,omitempty"`
 	Cron           string `json:"cron,omitempty"`
 	TimeZone       string `json:"timeZone,omitempty"`
-	// It is one of submitter, queue.
-	KeyScope string `json:"keyScope,omitempty"`
-	Trace    string `json:"trace,omitempty"`
+	Trace          string `json:"trace,omitempty"`
 }
 
 // Status says where a job stands.

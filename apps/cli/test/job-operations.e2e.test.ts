@@ -71,8 +71,6 @@ test('the commands set a rate limit, an ordering key and a schedule', async (t) 
   )
   assert.match((await run('job', 'show', id)).stdout, /next at .*T17:30:00/)
   assert.match((await run('job', 'list')).stdout, /delayed \(schedule\)/)
-  const shared = ['--cron', '@yearly', '--idempotency-key', 'a', '--key-scope', 'queue']
-  assert.notEqual(await submit(...shared), id)
 })
 
 test('a sleeping parent shows the child whose queue no worker serves', async (t) => {

@@ -43,7 +43,7 @@ export interface Schedule {
 
 /** A job as it is submitted. */
 export interface JobOrder {
-  /** With an idempotency key, it is `keyedJobId`. */
+  /** With an idempotency key, it is `keyedJobId`, and the backend may choose another. */
   readonly id: string
   readonly queue: string
   readonly input: Uint8Array
@@ -357,8 +357,8 @@ export interface JobSource {
 }
 
 export interface QueueBackend {
-  /** A job that exists stays as it is. Throws `JOB_CONFLICT` if it has another input. */
-  submit(order: JobOrder): Promise<void>
+  /** Resolves with the id of the job. One that exists stays as it is. Throws `JOB_CONFLICT` if it has another input. */
+  submit(order: JobOrder): Promise<string>
   /** Waits until there is a part, a replacement or an end. Throws `JOB_UNKNOWN`, as do the next three. */
   read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page>
   status(id: string): Promise<JobStatus>

@@ -46,15 +46,9 @@ function scheduleOf({
   cron,
   timeZone,
   idempotencyKey,
-  keyScope,
   delayMs,
   orderingKey,
 }: SubmitOptions): Schedule | undefined {
-  if (cron === undefined && keyScope === 'queue')
-    throw jobError(
-      'JOB_INPUT',
-      'only the key of a schedule can belong to its queue; add a cron expression',
-    )
   if (cron === undefined && timeZone === undefined) return undefined
   if (cron === undefined) throw jobError('JOB_INPUT', 'a time zone needs a cron expression')
   if (idempotencyKey === undefined)

@@ -26,6 +26,11 @@ export function keyedJobId(submitter: AgentId, queue: string, key: string): stri
   return `f${hexEncode(sha256(utf8Encode(`myelin job ${submitter} ${queue} ${key}`))).slice(0, 31)}`
 }
 
+/** The id for a key that the managers of a queue share. */
+export function sharedJobId(queue: string, key: string): string {
+  return `f${hexEncode(sha256(utf8Encode(`myelin shared job ${queue} ${key}`))).slice(0, 31)}`
+}
+
 /** The id of a schedule that belongs to its queue. No submitter is part of it. */
 export function queueScheduleId(queue: string, key: string): string {
   const hash = hexEncode(sha256(utf8Encode(`myelin schedule ${queue} ${key}`)))
@@ -46,9 +51,6 @@ export function childJobId(parent: { id: string; createdMs: number }, name: stri
   const text = `myelin child ${parent.id} ${parent.createdMs} ${name}`
   return `f${hexEncode(sha256(utf8Encode(text))).slice(0, 31)}`
 }
-
-/** What keepers of all versions answer if `isIdOfOrder` is false. */
-export const foreignId = 'the id does not belong to the job'
 
 export function isIdOfOrder(
   submitter: AgentId,

@@ -42,7 +42,10 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   readonly timeLimitMs?: number | undefined
   /** How long the job is kept after its end. The default is the setting `jobs.keepMs`. */
   readonly keepMs?: number | undefined
-  /** While a job of this agent with this key is kept in the queue, it is returned in place of a new one. */
+  /**
+   * While a job with this key is kept in the queue, it is returned in place of a new one. The agents that may
+   * manage the queue share their keys, and each other agent has its own.
+   */
   readonly idempotencyKey?: string | undefined
   /** Texts by which lists show the job, and searches find it. */
   readonly labels?: Labels | undefined
@@ -54,11 +57,6 @@ export interface SubmitOptions extends PlaceOptions, WaitOptions {
   readonly cron?: string | undefined
   /** The IANA time zone of `cron`. The default is UTC. */
   readonly timeZone?: string | undefined
-  /**
-   * Whose name the `idempotencyKey` of a schedule is. With `'queue'`, all agents that submit it get one schedule,
-   * and need the right to manage the queue. The default is `'submitter'`.
-   */
-  readonly keyScope?: (typeof keyScopes)[number] | undefined
   /** The span that leads to the job, as the header `traceparent` has it. */
   readonly trace?: string | undefined
 }
@@ -133,7 +131,6 @@ export interface ReceiveOptions {
   readonly timeoutMs?: number | undefined
 }
 
-export const keyScopes = ['submitter', 'queue'] as const
 export const deletableStates = jobStates.filter((state) => state !== 'running')
 
 export const queuePattern = /^[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.:/-]*$/u
@@ -247,7 +244,6 @@ export const submitRules: OptionRules<SubmitOptions> = {
     zonePattern,
     limits.cronBytesMax,
   ),
-  keyScope: is.oneOf(...keyScopes),
   trace: traceRule,
 }
 

@@ -18,7 +18,11 @@ export async function inSendSpan<Value>(
     queue,
     id,
     parent,
-  }: { readonly queue: string; readonly id?: string; readonly parent: string | undefined },
+  }: {
+    readonly queue: string
+    readonly id?: string | undefined
+    readonly parent: string | undefined
+  },
   submit: (trace: string | undefined) => Promise<Value>,
 ): Promise<Value> {
   const attributes = spanFacts(queue, id)

@@ -199,7 +199,7 @@ test(
       logger: silentLogger,
       credentials: { documents: new Map() } as never,
       mayGive: () => true,
-      rules: { allows: () => true, allowsWithRoles: () => false },
+      rules: { allows: () => true, allowsWithRoles: () => false, mayManageWith: () => true },
       peers: () => [],
       pass: () => undefined,
       sign: signingInTurns(AgentKeys.generate(systemRandom), clock),

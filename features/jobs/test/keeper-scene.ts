@@ -67,6 +67,7 @@ export function keepers(t: TestContext, bytesMax = 2 ** 30) {
         credentialsOf: () => ({}),
         isRemoved: () => false,
         maySubmit: () => true,
+        mayManage: () => true,
         waits: () => {},
       }),
     )

@@ -85,6 +85,7 @@ export class Fleet {
         credentialsOf: () => ({}),
         isRemoved: () => false,
         maySubmit: () => true,
+        mayManage: () => true,
         waits: () => {},
       })
     const backend = new LocalBackend({ self, isStored: () => true, create, opened: () => {} })

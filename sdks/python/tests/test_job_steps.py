@@ -204,10 +204,3 @@ class Queues(JobCase):
         status = await job.status()
         self.assertEqual((status.cron, status.time_zone), ("* * * * * *", "Asia/Tokyo"))
         await job.delete()
-
-    async def test_a_schedule_can_belong_to_its_queue(self) -> None:
-        own = await self.jobs.submit(self.queue, cron="@yearly", idempotency_key="a")
-        shared = await self.jobs.submit(self.queue, cron="@yearly", idempotency_key="a", key_scope="queue")
-        self.assertNotEqual(own.id, shared.id)
-        await own.delete()
-        await shared.delete()

@@ -2,6 +2,7 @@
 
 import { emptyBytes, KeyedMutex, withDeadline } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
+import type { AgentId } from '@myelin/identity'
 import {
   type Consumer,
   type InputQuery,
@@ -20,7 +21,7 @@ import {
 } from '../backend.ts'
 import { jobError, unknownJob } from '../errors.ts'
 import type { JobSearch } from '../job-names.ts'
-import { belongsToQueue, resume, submittedMs } from '../job-rules.ts'
+import { queueScheduleId, resume, sharedJobId, submittedMs } from '../job-rules.ts'
 import { countFitting } from '../job-versions.ts'
 import type {
   JournalEntry,
@@ -118,53 +119,82 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
     })
   }
 
-  async submit(order: JobOrder): Promise<void> {
+  async submit(order: JobOrder): Promise<string> {
+    const [ids] = await Promise.all([
+      this.#idsFor(order),
+      this.#exchange.sync(),
+      this.#lists.publish(),
+    ])
+    if (order.orderingKey !== undefined) await this.#family.ordering.requireRoom(order)
+    for (const id of ids) if (await this.#submitAs({ ...order, id })) return id
+    throw conflict(order)
+  }
+
+  /** The ids to try. A key is the queue's, unless this agent has a job under it or cannot share it. */
+  async #idsFor({
+    id,
+    queue,
+    idempotencyKey: key,
+    schedule,
+  }: JobOrder): Promise<readonly string[]> {
+    if (key === undefined) return [id]
     const records = this.#records
+    // Version 0.4.0 has given a shared schedule that id.
+    const stored = schedule === undefined ? [id] : [id, queueScheduleId(queue, key)]
+    const found = await Promise.all(stored.map((one) => records.get(records.nameOf(one))))
+    const kept = stored.filter((_, at) => found[at] !== undefined && !records.isExpired(found[at]))
+    return [...kept, sharedJobId(queue, key), id]
+  }
+
+  /** False if the id is that of a job of an agent with which this one shares no keys. */
+  async #submitAs(order: JobOrder): Promise<boolean> {
+    const records = this.#records
+    const { self } = this.#parts
     const name = records.nameOf(order.id)
     const task = taskDigest(order.queue, order.input)
-    await Promise.all([this.#exchange.sync(), this.#lists.publish()])
-    if (order.orderingKey !== undefined) await this.#family.ordering.requireRoom(order)
     const signed = await this.link.use(() =>
       this.#parts.sign(orderLeaf(order, order.schedule ? scheduleTask(task) : task)),
     )
     for (;;) {
-      const job = records.newJob(order, this.#parts.self, { task, order: signed })
+      const job = records.newJob(order, self, { task, order: signed })
       const written = await this.#news.expect(name, records.write({ ...job, name }))
       const found = written ?? (await records.get(name))
       if (found === undefined) throw records.undecided()
+      if (records.isExpired(found)) {
+        await records.remove(found)
+        continue
+      }
       const { entry, task: known } = found.record
-      const isSame = equalConstantTime(known, task) && hasScheduleOf(entry, order)
-      if (records.isExpired(found)) await records.remove(found)
-      else if (belongsToQueue(order) && entry.submitter !== this.#parts.self) {
-        if (await this.#share(found, order, isSame ? signed : undefined)) return
-      } else if (entry.submitter !== this.#parts.self || !isSame) throw conflict(order)
-      // A job with an ordering key has its place before the next is submitted.
-      else return void (await records.followUp(found))
+      const isOwn = entry.submitter === self
+      if (!isOwn && !(await this.#sharesKey(order, entry.submitter))) return false
+      if (!equalConstantTime(known, task) || !hasScheduleOf(entry, order)) throw conflict(order)
+      if (isOwn || order.schedule === undefined) {
+        // A job with an ordering key has its place before the next is submitted.
+        await records.followUp(found)
+        return true
+      }
+      if (await this.#takeOver(found, order, signed)) return true
     }
   }
 
-  /** Takes over a schedule of the queue that another agent has submitted, if `signed` fits it. False asks for another look. */
-  async #share(found: Found, order: JobOrder, signed: Uint8Array | undefined): Promise<boolean> {
-    const { self, credentials } = this.#parts
-    const { id, state, submitter } = found.record.entry
-    if (signed !== undefined) {
-      // Workers would refuse the signature of this agent.
-      const hasLapsed = credentials.own && credentials.expiresMs <= this.link.clock.wallMs()
-      if (hasLapsed || this.#exchange.isRevoked(self)) return true
-      return (
-        (await takeOver(this.#records, found, { order, submitter: self, signed })) !== undefined
-      )
-    }
-    const isManager = await this.#rights.allows({
-      agent: submitter,
-      right: 'manage',
-      queue: order.queue,
-      atMs: 0,
-    })
+  /** No keeper knows all roles, so two agents share their keys unless one knows that the other may not manage the queue. */
+  async #sharesKey({ queue, idempotencyKey }: JobOrder, other: AgentId): Promise<boolean> {
+    if (idempotencyKey === undefined) return false
+    const { self, credentials, rules } = this.#parts
+    const isManager = await this.#rights.allows({ agent: other, right: 'manage', queue, atMs: 0 })
     // An agent that is unknown here, or has left, may have had the right.
-    if (isManager || credentials.refusalOf(submitter) !== undefined) throw conflict(order)
-    await this.#records.delete({ id, state })
-    return false
+    if (!isManager && credentials.refusalOf(other) === undefined) return false
+    const roles = await this.#lists.rolesOf(self, other)
+    return roles === undefined || rules.mayManageWith(roles)
+  }
+
+  /** Signs a schedule that another agent has submitted. False asks for another look. */
+  async #takeOver(found: Found, order: JobOrder, signed: Uint8Array): Promise<boolean> {
+    const { self, credentials } = this.#parts
+    // Workers would refuse the signature of this agent.
+    const hasLapsed = credentials.own && credentials.expiresMs <= this.link.clock.wallMs()
+    if (hasLapsed || this.#exchange.isRevoked(self)) return true
+    return (await takeOver(this.#records, found, { order, submitter: self, signed })) !== undefined
   }
 
   async read({ id, from }: PageQuery, signal: AbortSignal | undefined): Promise<Page> {

@@ -221,14 +221,11 @@ export class JobPicker {
     return isOwn ? 'own' : await this.#putBack(found, 0)
   }
 
-  async #refuse(found: Found, { agent, right, queue }: Deed): Promise<void> {
+  async #refuse(found: Found, { agent, queue }: Deed): Promise<void> {
     const { records, exchange } = this.#parts
-    const type = right === 'manage' ? 'send "myelin-job-manage"' : 'receive "myelin-job-work"'
-    const why = exchange.refusalOf(agent) ?? `has no role there to ${type} about "job/${queue}"`
-    // The other jobs of an agent that only lacks the right to manage go on.
-    await (right === 'manage'
-      ? this.#putBack(found, limits.damagedMs)
-      : this.#exclude(found, agent))
+    const lack = `has no role there to receive "myelin-job-work" about "job/${queue}"`
+    const why = exchange.refusalOf(agent) ?? lack
+    await this.#exclude(found, agent)
     await noteRefusal(records, found.record.entry, `its submitter ${agent} ${why}`).catch(
       (error: unknown) => {
         if (!hasCode(error, 'JOB_PROTOCOL')) throw error

@@ -1,7 +1,7 @@
 // Whose rights a waiting job needs at the worker that has picked it.
 
 import { hasCode } from '../errors.ts'
-import { isQueueScheduleId, submittedMs } from '../job-rules.ts'
+import { submittedMs } from '../job-rules.ts'
 import { type JobRecord, signerOf } from './job-record.ts'
 import type { RecordStore } from './record-store.ts'
 import type { Deed, SignerRights } from './signer-rights.ts'
@@ -36,6 +36,5 @@ async function deedsOf(job: JobRecord, records: RecordStore): Promise<readonly D
   const schedule = await records.get(records.nameOf(parent.id)).catch((error: unknown) => {
     if (!hasCode(error, 'JOB_PROTOCOL')) throw error
   })
-  const given = { ...own, atMs: schedule?.record.entry.createdMs ?? createdMs }
-  return isQueueScheduleId(parent.id) ? [given, { ...given, right: 'manage' }] : [given]
+  return [{ ...own, atMs: schedule?.record.entry.createdMs ?? createdMs }]
 }

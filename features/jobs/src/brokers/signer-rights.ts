@@ -22,6 +22,8 @@ export interface DeedRules {
   allows(deed: Deed): boolean
   /** The same for a stranger, if it had these roles. */
   allowsWithRoles(deed: Deed, roles: readonly string[]): boolean
+  /** Whether these roles, as they are defined here, may manage queues. */
+  mayManageWith(roles: readonly string[]): boolean
 }
 
 export class SignerRights {

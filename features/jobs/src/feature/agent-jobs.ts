@@ -14,7 +14,7 @@ import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
 import { termsOf } from '../job-order.ts'
 import type { JobParts } from '../job-parts.ts'
-import { keyedJobId, newJobId, queueScheduleId } from '../job-rules.ts'
+import { keyedJobId, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { LocalBackend } from '../keeper/local-backend.ts'
 import { listJobs } from '../keeper/queue-operations.ts'
@@ -92,6 +92,7 @@ export class Jobs {
           isRemoved: (submitter) => blockOf(host.guard, submitter) === 'removed',
           // The keeper has admitted the submitter of each job that it has.
           maySubmit: (agent, queue) => allows(host, { agent, right: 'submit', queue, atMs: 0 }),
+          mayManage: (agent, queue) => allows(host, { agent, right: 'manage', queue, atMs: 0 }),
           credentialsOf: (sender) => credentialsOf(host, sender),
           isHeld: restoreHold(host.home.path, 'jobs'),
           waits: () => search.start(),
@@ -142,12 +143,21 @@ export class Jobs {
   async submit(given: Queue, input?: unknown, options: SubmitOptions = {}): Promise<Job> {
     const { queue, contract } = queueParts(given)
     const order = this.#orderOf(queue, input, options)
-    const { id } = order
+    // The id for a key depends on the jobs and the rights at the backend.
+    const known = order.idempotencyKey === undefined ? order.id : undefined
     if (contract !== undefined) await checkBy(contract, ['input', order.input])
     const backend = await this.backends.of(options.at, options)
-    const doubt = `; the job ${id} may have been stored, so repeat it only with an idempotencyKey`
-    await inSendSpan(this.#tracing.tracer, { queue, id, parent: options.trace }, (trace) =>
-      this.#retrier.call(backend, () => backend.submit({ ...order, trace }), { ...options, doubt }),
+    const doubt = known
+      ? `; the job ${known} may have been stored, so repeat it only with an idempotencyKey`
+      : '; the job may have been stored, so repeat it with the same idempotencyKey'
+    const id = await inSendSpan(
+      this.#tracing.tracer,
+      { queue, id: known, parent: options.trace },
+      (trace) =>
+        this.#retrier.call(backend, () => backend.submit({ ...order, trace }), {
+          ...options,
+          doubt,
+        }),
     )
     return new Job({
       ...this.#partsAt(backend, { id, queue }),
@@ -392,12 +402,10 @@ export class Jobs {
     checkQueue(queue)
     checkOptions('jobs.submit', options, submitRules)
     const { fabric, clock, random, settings } = this.#host
-    const { idempotencyKey: key, keyScope } = options
-    const idOf = (name: string) =>
-      keyScope === 'queue' ? queueScheduleId(queue, name) : keyedJobId(fabric.id, queue, name)
+    const { idempotencyKey: key } = options
     return {
       ...termsOf(queue, input, options),
-      id: key === undefined ? newJobId(clock.wallMs(), random) : idOf(key),
+      id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
       keepMs: options.keepMs ?? settings.jobs.keepMs,
     }
   }

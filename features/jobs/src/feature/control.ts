@@ -46,7 +46,7 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
   'job-change-all': async ({ step, ...options }, call) => ({
     changed: await changeAll(await call.slot.open(), step, permitted(options, call)),
   }),
-  'job-submit': async ({ queue, input: _, ...options }, call) => {
+  'job-submit': async ({ queue, input: _, keyScope: __, ...options }, call) => {
     const input = fromProgram('input', call.values.packed('input'))
     const { id } = await (await call.slot.open()).submit(queue, input, permitted(options, call))
     return { id, queue }

@@ -78,9 +78,12 @@ export class KeeperServer {
       submitterCalls.submitExtended,
       submitterCalls.submitLabelled,
     ])
-      rpc.serve(call, (order) => backend.open().submit(caller, order))
-    rpc.serve(submitterCalls.submitCounted, (order) =>
-      backend.open().submit(caller, { ...order, isAttemptsSet: true }),
+      rpc.serve(call, async (order) => void (await backend.open().submit(caller, order)))
+    rpc.serve(submitterCalls.submitCounted, async (order) => {
+      await backend.open().submit(caller, { ...order, isAttemptsSet: true })
+    })
+    rpc.serve(submitterCalls.submitKeyed, (order) =>
+      backend.open().submit(caller, order, { takesId: true }),
     )
     rpc.serve(submitterCalls.read, (query, answering) =>
       read(keeperOf(query.id), { rpc, caller, query, answering }),

@@ -14,8 +14,8 @@ import type {
   PageReader,
   QueueBackend,
 } from '../backend.ts'
-import { closed, hasCode, jobError } from '../errors.ts'
-import { belongsToQueue, foreignId } from '../job-rules.ts'
+import { closed, hasCode, type JobErrorCode, jobError } from '../errors.ts'
+import { queueScheduleId } from '../job-rules.ts'
 import type { JournalPage, JournalQuery, SentAnswer, SentMessage } from '../journal.ts'
 import { type ManagedBackend, operationsBy } from '../keeper/queue-operations.ts'
 import { rpcIdleMs } from '../limits.ts'
@@ -55,26 +55,37 @@ export class PeerBackend implements ManagedBackend {
     this.#keeper = keeper
   }
 
-  async submit(given: JobOrder): Promise<void> {
+  async submit(given: JobOrder): Promise<string> {
     // Only an open session shows which path it takes.
     if (given.trace !== undefined) await this.#stream()
     const isShown = given.trace === undefined || this.#host.fabric.mayTrace(this.#keeper)
     const order = isShown ? given : { ...given, trace: undefined }
+    const { id, queue, idempotencyKey: key, schedule } = order
+    if (key === undefined) return await this.#submitAs(order).then(() => id)
+    try {
+      return await this.#call(calls.submitKeyed, order, order)
+    } catch (error) {
+      if (!isUnknownCall(error)) throw error
+    }
+    // A keeper of 0.4.0 shares only the keys of schedules, and only if it gets their id.
+    if (schedule !== undefined && !(await succeeds(this.status(id), 'JOB_UNKNOWN'))) {
+      const shared = { ...order, id: queueScheduleId(queue, key) }
+      if (await succeeds(this.#submitAs(shared), 'JOB_FORBIDDEN', 'JOB_INPUT')) return shared.id
+    }
+    return await this.#submitAs(order).then(() => id)
+  }
+
+  #submitAs(order: JobOrder): Promise<void> {
     if (order.labels !== undefined) return this.#call(calls.submitLabelled, order, order)
     const call =
       (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
     const submit = (form: typeof call): Promise<void> =>
       this.#call(form, order, { queue: order.queue })
-    const submitting = order.isAttemptsSet
+    return order.isAttemptsSet
       ? submit(calls.submitCounted).catch((error: unknown) =>
           isUnknownCall(error) ? submit(call) : Promise.reject(error),
         )
       : submit(call)
-    return submitting.catch((error: unknown) => {
-      if (!belongsToQueue(order) || !hasCode(error, 'JOB_INPUT') || error.message !== foreignId)
-        throw error
-      throw jobError('JOB_INPUT', 'the keeper knows no schedules of a queue; upgrade it', error)
-    })
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */
@@ -206,6 +217,16 @@ export class PeerBackend implements ManagedBackend {
     }
     timer = this.#host.clock.setTimer(rpcIdleMs, look)
     void rpc.ended.then(() => timer?.cancel())
+  }
+}
+
+async function succeeds(call: Promise<unknown>, ...refusals: JobErrorCode[]): Promise<boolean> {
+  try {
+    await call
+    return true
+  } catch (error) {
+    if (hasCode(error, ...refusals)) return false
+    throw error
   }
 }
 

@@ -19,6 +19,7 @@ import {
   agentId,
   anyBytes,
   deferred,
+  internal,
   type MethodDeclarations,
   type MethodsOf,
   objectOf,
@@ -155,7 +156,14 @@ export const jobMethods = {
   'job-submit': {
     describes: 'Adds a job to a queue, and answers when it is stored.',
     caller: 'whole',
-    params: { queue, input: value, ...optionsOf<SubmitOptions>(submitRules), isExact },
+    params: {
+      queue,
+      input: value,
+      ...optionsOf<SubmitOptions>(submitRules),
+      isExact,
+      /** Clients of 0.4.0 pass it on. It has no effect. */
+      keyScope: internal(value),
+    },
     result: record({ id, queue }),
   },
   'job-status': {

@@ -45,6 +45,7 @@ export function deedRules(host: JobsHost): DeedRules {
       const gate = host.core.past.gateWithRoles(agent, roles)
       return gate !== undefined && grants[right](gate, resourceOf(queue))
     },
+    mayManageWith: (roles) => host.guard.permits(host.fabric.id, { roles }, manageType),
   }
 }
 

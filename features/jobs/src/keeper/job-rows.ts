@@ -5,6 +5,7 @@
 
 import type { SQLInputValue } from 'node:sqlite'
 import { describeError } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import { Database, GroupCommit } from '@myelin/storage'
 import { type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
@@ -159,6 +160,12 @@ export class JobRows {
 
   due(nowMs: number, limit: number): readonly JobEntry[] {
     return this.#entries('SELECT * FROM job WHERE due <= ? ORDER BY due LIMIT ?', [nowMs, limit])
+  }
+
+  /** Those of the jobs with a key, and of children. */
+  keyedSubmitters(): readonly AgentId[] {
+    const rows = this.#database.rows("SELECT DISTINCT submitter FROM job WHERE id >= 'f'")
+    return rows.map(([submitter]) => submitter as AgentId)
   }
 
   /** The jobs of a submitter that have not ended, in batches. */

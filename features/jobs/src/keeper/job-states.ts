@@ -23,7 +23,7 @@ import {
   type Report,
 } from '../backend.ts'
 import { cancelledJob, hasCode, jobError, lostLease } from '../errors.ts'
-import { belongsToQueue, nextFence, resume, withMark } from '../job-rules.ts'
+import { nextFence, resume, withMark } from '../job-rules.ts'
 import type { Sleep } from '../journal.ts'
 import {
   cleanUpMsMin,
@@ -114,7 +114,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
     const entry = this.find(order.id)
     if (entry === undefined) return false
     const isOwn =
-      (entry.submitter === submitter || belongsToQueue(order)) &&
+      (entry.submitter === submitter || order.idempotencyKey !== undefined) &&
       entry.queue === order.queue &&
       hasScheduleOf(entry, order)
     if (isOwn && equalBytes(this.rows.values.input(entry.seq), order.input)) return true

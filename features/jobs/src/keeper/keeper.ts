@@ -18,7 +18,7 @@ import {
 } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { hasNames, type JobSearch, namesText } from '../job-names.ts'
-import { belongsToQueue, foreignId, isIdOfOrder, isQueueScheduleId } from '../job-rules.ts'
+import { belongsToQueue, isIdOfOrder, isQueueScheduleId } from '../job-rules.ts'
 import { countFitting, shownVersion } from '../job-versions.ts'
 import type { SenderFacts, SentMessage } from '../journal.ts'
 import { queuesMax, sweptMax } from '../limits.ts'
@@ -29,6 +29,7 @@ import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } fro
 import type { WorkerLink } from './dispatcher.ts'
 import { hasNews, type JobEntry, statusOf } from './job-entry.ts'
 import { cancelFamily, followUp, startChildren, startScheduled } from './job-family.ts'
+import { JobKeys, type KeyRights } from './job-keys.ts'
 import { listedJobs, searchedJobs } from './job-lists.ts'
 import type { JobStates } from './job-states.ts'
 import { JournalCalls } from './journal-calls.ts'
@@ -36,7 +37,7 @@ import { Leases, type Registration } from './leases.ts'
 import { ReopeningStore, rowBytes } from './reopening-store.ts'
 import { SweepTimer } from './sweep-timer.ts'
 
-export interface KeeperParts {
+export interface KeeperParts extends KeyRights {
   readonly self: AgentId
   /** Undefined for jobs in memory. */
   readonly path: string | undefined
@@ -58,6 +59,7 @@ export class Keeper {
   readonly #parts: KeeperParts
   readonly #store: ReopeningStore
   readonly #leases: Leases
+  readonly #keys: JobKeys
   /** Readers that wait, by the ids of their jobs. Each says whether the change ends its wait. */
   readonly #readers = new Map<string, Set<(entry: JobEntry | undefined) => void>>()
   readonly #sweep: SweepTimer
@@ -67,6 +69,7 @@ export class Keeper {
   /** Throws `JOB_STORE`. */
   constructor(parts: KeeperParts) {
     this.#parts = parts
+    this.#keys = new JobKeys(parts)
     this.#sweep = new SweepTimer(parts.clock, () =>
       this.#store.tryTo((states) => {
         states.sweep()
@@ -92,11 +95,22 @@ export class Keeper {
     return this.#store.usedBytes
   }
 
-  async submit({ agent, reach }: Caller, order: JobOrder): Promise<void> {
-    requireRight(reach(order.queue) !== 'none', 'submit', order.queue)
-    if (belongsToQueue(order)) requireRight(reach(order.queue) === 'all', 'manage', order.queue)
-    else if (!isIdOfOrder(agent, order)) throw jobError('JOB_INPUT', foreignId)
+  /** Resolves with the id of the job. A caller of an earlier version `takesId` of none but its order. */
+  async submit(caller: Caller, given: JobOrder, { takesId = false } = {}): Promise<string> {
+    const { agent, reach } = caller
+    const { queue, idempotencyKey: key } = given
+    requireRight(reach(queue) !== 'none', 'submit', queue)
+    if (belongsToQueue(given)) requireRight(reach(queue) === 'all', 'manage', queue)
+    else if (!isIdOfOrder(agent, given))
+      throw jobError('JOB_INPUT', 'the id does not belong to the job')
+    let order = given
     const isNew = await this.#store.confirm((states) => {
+      if (key !== undefined && !belongsToQueue(given)) {
+        const found = this.#keys.find(states, caller, queue, key)
+        if (takesId) order = { ...given, id: found ?? this.#keys.newId(caller, given, key) }
+        else if (found !== undefined && found !== given.id) throw keyOfOther(found)
+        this.#keys.added(agent)
+      }
       if (states.knows(order, agent)) {
         if (belongsToQueue(order)) states.rows.setSubmitter(order.id, agent)
         return false
@@ -108,6 +122,7 @@ export class Keeper {
       return true
     })
     if (isNew) this.#store.recovered()
+    return order.id
   }
 
   /** Calls `then` once, when `page` may have news. The result ends the wait. */
@@ -389,6 +404,11 @@ export class Keeper {
     for (const readers of [...this.#readers.values()])
       for (const reader of [...readers]) reader(undefined)
   }
+}
+
+function keyOfOther(id: string): Error {
+  const fix = 'upgrade this agent to get that job, or use a new key'
+  return jobError('JOB_CONFLICT', `the idempotency key names the job ${id} of the queue; ${fix}`)
 }
 
 /** A schedule that belongs to its queue waits for its next submitter. */

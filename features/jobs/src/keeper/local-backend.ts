@@ -65,8 +65,8 @@ export class LocalBackend implements ManagedBackend {
     return isUsed ? this.open() : undefined
   }
 
-  async submit(order: JobOrder): Promise<void> {
-    await this.open().submit(this.#caller, order)
+  async submit(order: JobOrder): Promise<string> {
+    return await this.open().submit(this.#caller, order, { takesId: true })
   }
 
   async read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {

@@ -115,6 +115,8 @@ export const submitterCalls = {
   retryFrom: changedIn4((version) => call(37, record({ id, from: nameField }), status(version))),
   /** For an order with labels, so that an earlier keeper refuses it. */
   submitLabelled: call(39, forms.labelledOrder, nothing),
+  /** For an order with a key. It answers with the id of the job, which may be that of the queue or of another submitter. */
+  submitKeyed: call(41, forms.labelledOrder, id),
   input: call(38, record({ id, isWhole: flag }), optional(bytes(limits.valueBytesMax))),
 } as const
 

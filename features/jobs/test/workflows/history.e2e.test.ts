@@ -189,20 +189,6 @@ for (const { name, skip, server } of servers) {
       for (const type of ['first', 'second']) await job.send(type).catch(() => {})
       assert.match(await job.result().then(String, String), expected)
     })
-
-  test(`${name}: a schedule of a queue needs a submitter that may manage it`, {
-    skip,
-  }, async (t) => {
-    const { submitter, worker } = await brokerScene(t, server.url)
-    const terms = { ...everySecond, keyScope: 'queue' } as const
-    const schedule = await (await worker(['coordinator'])).jobs.submit('q', 0, terms)
-    const seen = new Set<string>()
-    submitter.jobs.work('q', (job) => void seen.add(job.submitter))
-    await eventually(async () => /myelin-job-manage/.test((await schedule.status()).error ?? ''))
-    await submitter.jobs.submit('q', 0, terms)
-    await eventually(() => seen.size > 0)
-    assert.deepEqual([...seen], [submitter.id])
-  })
 }
 
 /** The third list after the end of all brief certificates. RFC 5280 would let it drop them. */

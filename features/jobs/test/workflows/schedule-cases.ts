@@ -1,6 +1,7 @@
-// Schedules with hashed times, and those that belong to their queue.
+// Schedules with hashed times, and the keys that belong to a queue.
 
 import assert from 'node:assert/strict'
+import type { NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { type Cases, range } from './cases.ts'
 
@@ -18,10 +19,7 @@ export const scheduleCases: Cases = {
   'replicas make one schedule of their queue, which outlives the first': async (agents) => {
     const { manager, worker, hand } = agents
     const [first, second] = [await worker(['member']), await worker(['member'])]
-    const terms = { cron: '* * * * * *', idempotencyKey: 'tick', keyScope: 'queue' } as const
-    await assert.rejects(first.jobs.submit('q', 0, { ...terms, cron: undefined }), {
-      code: 'JOB_INPUT',
-    })
+    const terms = { cron: '* * * * * *', idempotencyKey: 'tick' }
     const all = await Promise.all(
       [first, second, manager].map((one) => one.jobs.submit('q', 0, terms)),
     )
@@ -41,18 +39,34 @@ export const scheduleCases: Cases = {
     assert.equal((await schedule.status()).submitter, second.id)
   },
 
-  'an agent that may not manage the queue cannot hold the name of its schedule': async (agents) => {
-    const { manager, worker } = agents
-    const terms = { cron: '@yearly', idempotencyKey: 'tick', keyScope: 'queue' } as const
-    const squatter = await worker(['coordinator'])
-    // A broker refuses nothing.
-    const squat = () =>
-      squatter.jobs
-        .submit('q', 'mine', terms)
-        .catch(({ code }) => assert.match(code, /FORBIDDEN|CONFLICT/))
-    await squat()
-    const schedule = await manager.jobs.submit('q', 0, terms)
-    await squat()
-    assert.equal((await schedule.status()).submitter, manager.id)
+  'replicas that submit one key make one job': async ({ manager, worker }) => {
+    const replicas = [await worker(['member']), await worker(['member']), manager]
+    const submit = ({ jobs }: NodeAgent, input = 7) =>
+      jobs.submit('q', input, { idempotencyKey: 'order 7' })
+    const all = await Promise.all(replicas.map((one) => submit(one)))
+    assert.equal(new Set(all.map(({ id }) => id)).size, 1)
+    for (const one of replicas) await assert.rejects(submit(one, 8), { code: 'JOB_CONFLICT' })
+    let paid = 0
+    manager.jobs.work('q', () => ++paid)
+    assert.deepEqual(await Promise.all(all.map((job) => job.result())), [1, 1, 1])
+  },
+
+  'an agent that may not manage the queue has keys of its own': async ({ manager, worker }) => {
+    const other = await worker(['coordinator'])
+    for (const cron of [undefined, '@yearly'])
+      for (const agents of [
+        [other, manager],
+        [manager, other],
+      ]) {
+        const terms = { cron, idempotencyKey: `${cron} ${agents[0]?.id}` }
+        const submitters = []
+        for (const { id, jobs } of [...agents, ...agents])
+          submitters.push((await (await jobs.submit('q', id, terms)).status()).submitter)
+        assert.deepEqual(
+          submitters,
+          [...agents, ...agents].map(({ id }) => id),
+        )
+      }
+    assert.equal((await manager.jobs.list({ queue: 'q' })).length, 8)
   },
 }

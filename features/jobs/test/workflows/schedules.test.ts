@@ -35,6 +35,7 @@ async function firings(
       isRemoved: () => false,
       credentialsOf: () => ({}),
       maySubmit: () => hasRight,
+      mayManage: () => true,
       waits: () => {},
     })
     await keeper.submit(caller, order)

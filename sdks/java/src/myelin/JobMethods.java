@@ -227,12 +227,6 @@ public abstract class JobMethods {
             return this;
         }
 
-        /** It is one of {@code submitter}, {@code queue}. */
-        public JobSubmitParams keyScope(String keyScope) {
-            fields.put("keyScope", keyScope);
-            return this;
-        }
-
         public JobSubmitParams trace(String trace) {
             fields.put("trace", trace);
             return this;

@@ -97,7 +97,6 @@ class Jobs:
         ordering_key: str | None = None,
         cron: str | None = None,
         time_zone: str | None = None,
-        key_scope: str | None = None,
         trace: str | None = None,
         timeout: float | None = None,
     ) -> Job:
@@ -113,13 +112,12 @@ class Jobs:
         :param time_limit: how long one attempt may run.
         :param keep: how long the job is kept after its end. The default is seven days.
         :param idempotency_key: while a job with this key is kept, you get it in place of a new one.
+            The agents that may manage the queue share their keys.
         :param labels: texts by which lists show the job, and searches find it.
         :param affinity: jobs with the same key go to the same worker.
         :param ordering_key: jobs of the queue with the same key run one at a time, in order.
         :param cron: makes the job a schedule, which starts a copy of it at these times until it is deleted.
             It needs an ``idempotency_key``. The default for ``time_zone`` is UTC.
-        :param key_scope: with ``"queue"``, all agents that submit the key get one schedule. They need the
-            right to manage the queue. The default is ``"submitter"``.
         :param trace: the ``traceparent`` of the span that leads to the job. The default is the active span.
         :param timeout: how long to try to reach the keeper. The default is 30.
         """
@@ -130,7 +128,7 @@ class Jobs:
         params |= given(delayMs=span(delay), backoffMs=span(backoff), keepMs=span_from(1, "keep", keep))
         params |= given(timeLimitMs=span_from(0.001, "time_limit", time_limit))
         params |= given(idempotencyKey=idempotency_key, affinity=affinity, labels=_copy(labels))
-        params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone, keyScope=key_scope)
+        params |= given(orderingKey=ordering_key, cron=cron, timeZone=time_zone)
         with _tracing.begin(f"send {name}", "producer", trace, span_facts(name)) as sending:
             submitted = await self._call("job-submit", timeout, **params, trace=sending.trace)
         return Job(self._agent, submitted["id"], name, at, contract)

@@ -1329,7 +1329,6 @@ class Methods(Caller):
         labels: Any = MISSING,
         cron: str | None = None,
         time_zone: str | None = None,
-        key_scope: Literal["submitter", "queue"] | None = None,
         trace: str | None = None,
     ) -> t.JobSubmitResult:
         """Adds a job to a queue, and answers when it is stored."""
@@ -1350,7 +1349,6 @@ class Methods(Caller):
             idempotencyKey=idempotency_key,
             cron=cron,
             timeZone=time_zone,
-            keyScope=key_scope,
             trace=trace,
         )
         return result

@@ -170,8 +170,6 @@ pub struct JobSubmitParams {
     pub labels: Option<Json>,
     pub cron: Option<String>,
     pub time_zone: Option<String>,
-    /// It is one of `submitter`, `queue`.
-    pub key_scope: Option<String>,
     pub trace: Option<String>,
 }
 
@@ -194,7 +192,6 @@ impl Encode for JobSubmitParams {
             .with("labels", &self.labels)
             .with("cron", &self.cron)
             .with("timeZone", &self.time_zone)
-            .with("keyScope", &self.key_scope)
             .with("trace", &self.trace)
             .end()
     }

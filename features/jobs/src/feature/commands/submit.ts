@@ -11,7 +11,7 @@ import {
 import { isEnd } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
 import * as limits from '../../limits.ts'
-import { keyScopes, tracePattern } from '../../options.ts'
+import { tracePattern } from '../../options.ts'
 import { exitDetails, followJob, waitOption, withoutAgent } from './following.ts'
 import { inputOf, labelsOf } from './given-value.ts'
 import { inTurn, placeOptions, type Reaching, runningAgent, withJobs } from './job-agent.ts'
@@ -51,10 +51,6 @@ export const jobSubmit = defineCommand({
       'Start a copy at these times, until the job is deleted. It needs --idempotency-key.',
     ),
     'time-zone': text('ZONE', 'Time zone of --cron, such as Europe/Berlin (default: UTC).'),
-    'key-scope': {
-      ...text('SCOPE', 'With "queue", all agents that submit this key share one schedule.'),
-      values: keyScopes,
-    },
     ...waitOption,
     ...placeOptions,
   },
@@ -82,7 +78,6 @@ export const jobSubmit = defineCommand({
       orderingKey: options['ordering-key'],
       cron: options.cron,
       timeZone: options['time-zone'],
-      keyScope: keyScopes.find((one) => one === options['key-scope']),
       priority: priorityOf(options.priority),
       attempts: numberOption('attempts', options.attempts, { min: 1, max: limits.attemptsMax }),
       delayMs: span('delay-ms'),
