@@ -116,6 +116,8 @@ export const freeRetriesMax = 100
 /** The version of a worker without that option, and the highest one. */
 export const firstVersion = 1
 export const versionMax = 2 ** 31 - 1
+/** How long a worker of a later version waits for its backends to know it before it is ready, in ms. */
+export const announcementMs = 10 * second
 /** The first and the longest time after which a job whose code has changed tries a worker again, in ms. */
 export const changedCodeMs = { first: second, max: 60 * second } as const
 /**

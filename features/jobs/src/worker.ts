@@ -11,7 +11,7 @@ import type { Consumer, JobSource, Lease, LeasedAttempt } from './backend.ts'
 import type { ChildWaits } from './child-waits.ts'
 import { closed, jobError } from './errors.ts'
 import { KeptRuns } from './kept-runs.ts'
-import { farewellMs, reservationMs } from './limits.ts'
+import { announcementMs, farewellMs, firstVersion, reservationMs } from './limits.ts'
 import { TreeSkipper } from './tree-skipper.ts'
 import { FailureStreak } from './worker-choice.ts'
 
@@ -107,6 +107,14 @@ export class QueueWorker implements Consumer {
 
   get sources(): Iterable<JobSource> {
     return this.#shares.keys()
+  }
+
+  /** Resolves when no lower version gets new jobs any more, as far as the backends can be reached. */
+  async announced(): Promise<void> {
+    if ((this.version ?? firstVersion) === firstVersion) return
+    const all = Promise.all(Array.from(this.sources, ({ announced }) => announced))
+    const terms = { clock: this.#parts.clock, timeoutMs: announcementMs, what: 'the keeper' }
+    await withDeadline(all, terms).catch(() => {})
   }
 
   add(source: JobSource): void {

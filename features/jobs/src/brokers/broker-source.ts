@@ -46,6 +46,7 @@ export class BrokerSource implements JobSource, Member {
   readonly #picker: JobPicker
   readonly #loop: PickLoop
   readonly #standing: WorkerStanding
+  readonly #announcing = Promise.withResolvers<void>()
   readonly #leaving = Promise.withResolvers<void>()
   #listening: readonly Listening[] = []
   #lease: Timer | undefined
@@ -100,6 +101,10 @@ export class BrokerSource implements JobSource, Member {
     parts.maintenance.members.add(this)
     parts.records.link.resets.add(this.#reset)
     this.#register()
+  }
+
+  get announced(): Promise<void> {
+    return this.#announcing.promise
   }
 
   get trouble(): string | undefined {
@@ -222,6 +227,7 @@ export class BrokerSource implements JobSource, Member {
       this.#stored = undefined
     }
     this.#isBeating = false
+    this.#announcing.resolve()
     if (this.#isClosed) return
     const pauseMs = Math.min(leaseMs / 3, limits.beatMsMax)
     this.#next ??= clock.setTimer(pauseMs, () => {

@@ -125,13 +125,10 @@ export class JobPicker {
     const { entry } = found.record
     const isPlain =
       entry.state === 'waiting' && entry.queue === this.#consumer.queue && filedLane(entry) === 0
-    if (
-      !isPlain ||
-      this.#versions.isOutdated ||
-      (await lackingRight(found.record, this.#parts)) !== undefined
-    )
-      return false
-    return this.#work.beginOffered(found, terms)
+    if (!isPlain || (await lackingRight(found.record, this.#parts)) !== undefined) return false
+    // A worker of a higher version may have just come.
+    await this.#parts.registry.current()
+    return !this.#versions.isOutdated && this.#work.beginOffered(found, terms)
   }
 
   async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {

@@ -7,7 +7,7 @@ import type { Jobs } from './agent-jobs.ts'
 
 /** Disposing of it is `close()`. */
 export interface JobWorker extends AsyncDisposable {
-  /** Rejects if the worker cannot start. It does not wait for a keeper. */
+  /** Rejects if the worker cannot start. With a `version`, it resolves when lower ones get no new jobs, unless the keeper is away. */
   readonly ready: Promise<void>
   /**
    * Stops taking jobs, and waits for the running ones. Those that still run after `drainMs`, by
@@ -25,7 +25,7 @@ export function startWorker(open: () => Promise<Jobs>, given: WorkTerms): JobWor
   const starting = open().then((jobs) =>
     jobs.startWorker(given.queue, given.handler, given.options, { contract: given.contract }),
   )
-  const ready = starting.then(() => {})
+  const ready = starting.then(({ announced }) => announced)
   return jobWorker(ready, async (drainMs) => {
     const started = await starting.catch(() => undefined)
     await started?.close(drainMs ?? drainMsDefault, { isFixed: drainMs !== undefined })

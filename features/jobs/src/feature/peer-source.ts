@@ -32,6 +32,7 @@ export class PeerSource implements JobSource {
   readonly #parts: PeerSourceParts
   readonly #holds: Holds
   readonly #calls: HoldCalls
+  readonly #announcing = Promise.withResolvers<void>()
   #rpc: RpcStream | undefined
   #isServing = false
   /** Whether the keeper on this stream takes pipelined reports. Undefined until it is asked. */
@@ -72,6 +73,10 @@ export class PeerSource implements JobSource {
       pipeline: (hold, report) => this.#pipeline(hold, report),
     }
     void this.#run()
+  }
+
+  get announced(): Promise<void> {
+    return this.#announcing.promise
   }
 
   get transit(): Transit | undefined {
@@ -122,9 +127,11 @@ export class PeerSource implements JobSource {
         () => Number.POSITIVE_INFINITY,
         (error: unknown) => this.#failed(explained(error, keeper, workType), round),
       )
+      this.#announcing.resolve()
       if (host.clock.monotonicMs() - startMs > pausesMs.keeper) round = 0
       await this.#pause(pauseMs, round)
     }
+    this.#announcing.resolve()
     search?.ended()
   }
 
@@ -162,6 +169,7 @@ export class PeerSource implements JobSource {
         throw jobError('JOB_PROTOCOL', 'the keeper knows no versions of workflows; upgrade it')
       }
       this.trouble = undefined
+      this.#announcing.resolve()
       if (terms === undefined) return this.#holds.loseAll(lostLease)
       await this.#work(rpc, terms)
     } finally {

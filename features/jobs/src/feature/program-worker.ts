@@ -91,7 +91,7 @@ export class ProgramWorker {
       () => this.#stop({}),
       (failure: unknown) => this.#stop({ failure }),
     )
-    await this.#start()
+    await (await this.#start()).announced
     this.#watch()
     return this.#tell()
   }

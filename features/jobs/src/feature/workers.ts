@@ -42,6 +42,7 @@ export interface WorkerTerms extends WorkerHooks {
 }
 
 export interface StartedWorker {
+  readonly announced: Promise<void>
   close: QueueWorker['close']
   /** Closes at once, and reports the running attempts as lost with their worker. */
   abandon(): Promise<void>
@@ -129,6 +130,7 @@ export class Workers {
       if (this.#started.delete(worker)) ended?.()
     }
     const started: StartedWorker = {
+      announced: worker.announced(),
       close: (drainMs, terms) => stop(worker.close(drainMs, terms)),
       abandon: () => stop(worker.abandon()),
     }

@@ -186,6 +186,20 @@ export const deployCases: Cases = {
     assert.equal(paid.length, 14)
   },
 
+  'no lower version takes a job that is submitted when a higher one is ready': async ({
+    jobs,
+    hand,
+    worker,
+  }) => {
+    const other = await worker()
+    for (const queue of range(4).map((at) => `q${at}`)) {
+      hand.jobs.work(queue, () => 1)
+      await (await jobs.submit(queue)).result()
+      await (queue < 'q2' ? hand : other).jobs.work(queue, () => 2, { version: 2 }).ready
+      assert.equal(await (await jobs.submit(queue)).result(), 2)
+    }
+  },
+
   'a job that has only opened a wait keeps its version when messages come': async ({
     jobs,
     hand,
