@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileStore } from '@myelin/base/system'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
-import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
+import { createAgent, type NodeAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { loadUses } from '../../../features/learning/src/privacy/worker-uses.ts'
 import { chargePredictions } from '../../../features/learning/src/tables/use/prediction-account.ts'
@@ -18,23 +18,23 @@ const slow = { tags: ['slow'] }
 function desk(t: TestContext) {
   const cwd = mkdtempSync(join(tmpdir(), 'myelin-holds-'))
   t.after(() => rmSync(cwd, { recursive: true, force: true }))
-  const place = (name: string) => join(cwd, name)
+  const pathOf = (name: string) => join(cwd, name)
   const run = (line: string) => runMyelin(line.split(' '), { cwd })
   const ok = async (line: string) => {
     const { code, stdout, stderr } = await run(line)
     assert.equal(code, 0, stderr)
     return stdout
   }
-  const save = () => saveFolder({ folder: place('old'), target: place('saved') })
-  return { place, run, ok, save }
+  const save = () => saveFolder({ folder: pathOf('old'), target: pathOf('saved') })
+  return { pathOf, run, ok, save }
 }
 
 test(
   'a restored agent has no session until its owner confirms, and loses no mail',
   slow,
   async (t) => {
-    const { place, ok, save } = desk(t)
-    const start = (home: string) => createAgent({ home: place(home), listen: ['/memory/held'] })
+    const { pathOf, ok, save } = desk(t)
+    const start = (home: string) => createAgent({ home: pathOf(home), listen: ['/memory/held'] })
     await using bob = await createAgent({})
     await using eve = await createAgent({ listen: ['/memory/held-eve'] })
     {
@@ -43,9 +43,9 @@ test(
       await save()
       await lost.trust.remove(eve.id)
     }
-    await restoreFolder({ from: place('saved'), folder: place('first') })
+    await restoreFolder({ from: pathOf('saved'), folder: pathOf('first') })
     // An original that is held itself vouches for nothing.
-    await restoreFolder({ from: place('saved'), folder: place('new'), after: place('first') })
+    await restoreFolder({ from: pathOf('saved'), folder: pathOf('new'), after: pathOf('first') })
     await using ann = await start('new')
     await assert.rejects(eve.connect(ann.id), { code: 'SESSION_BUSY' })
     await assert.rejects(
@@ -61,8 +61,8 @@ test(
 )
 
 test('a job that was cancelled after the backup does not run', slow, async (t) => {
-  const { place, ok, save } = desk(t)
-  await using lost = await createAgent({ home: place('old') })
+  const { pathOf, ok, save } = desk(t)
+  await using lost = await createAgent({ home: pathOf('old') })
   const job = await lost.jobs.submit('pay', 'cancelled')
   await lost.jobs.submit('pay', 'wanted')
   await save()
@@ -71,7 +71,7 @@ test('a job that was cancelled after the backup does not run', slow, async (t) =
   await ok('restore saved --to held')
   await ok('restore saved --to kept --after old')
   for (const home of ['held', 'kept']) {
-    await using agent = await createAgent({ home: place(home) })
+    await using agent = await createAgent({ home: pathOf(home) })
     const ran: unknown[] = []
     agent.jobs.work('pay', ({ input }) => ran.push(input))
     if (home === 'held') {
@@ -84,6 +84,72 @@ test('a job that was cancelled after the backup does not run', slow, async (t) =
     assert.deepEqual(ran, ['wanted'])
   }
 })
+
+test('a job that has ended after the backup does not run again', slow, async (t) => {
+  const { pathOf, ok, save } = desk(t)
+  const ran: unknown[] = []
+  const serve = ({ jobs }: NodeAgent) =>
+    jobs.work('pay', function* ({ input }) {
+      yield ran.push(input)
+      return input === 'dead' ? assert.fail('declined') : input
+    })
+  await using lost = await createAgent({ home: pathOf('old') })
+  const terms = { attempts: 1, orderingKey: 'a' }
+  const done = await lost.jobs.submit('pay', 'done', terms)
+  const dead = await lost.jobs.submit('pay', 'dead', terms)
+  const next = await lost.jobs.submit('other', 'next')
+  await save()
+  serve(lost)
+  await dead.result().catch(() => {})
+  await (await lost.jobs.submit('pay', 'later', { idempotencyKey: 'later' })).result()
+  await lost.close()
+  await ok('restore saved --to kept --after old')
+  await using kept = await createAgent({ home: pathOf('kept') })
+  serve(kept)
+  kept.jobs.work('other', () => {})
+  await (await kept.jobs.get(next.id)).result()
+  await (await kept.jobs.submit('pay', 'later', { idempotencyKey: 'later' })).result()
+  await (await kept.jobs.submit('pay', 'new', terms)).result()
+  const again = await kept.jobs.get(done.id)
+  assert.deepEqual([await again.result(), await Array.fromAsync(again)], ['done', [1]])
+  await assert.rejects((await kept.jobs.get(dead.id)).result(), /declined/)
+  assert.deepEqual(ran, ['done', 'dead', 'later', 'new'])
+
+  await restoreFolder({ from: pathOf('saved'), folder: pathOf('held') })
+  await using held = await createAgent({ home: pathOf('held') })
+  serve(held)
+  await sleep(700)
+  assert.equal(ran.length, 4)
+})
+
+test(
+  'a workflow goes on from the steps of the original, once that is confirmed',
+  slow,
+  async (t) => {
+    const { pathOf, ok, save } = desk(t)
+    const ran: string[] = []
+    const serve = ({ jobs }: NodeAgent) =>
+      jobs.work('order', async ({ step, child }) => {
+        await step('pay', () => ran.push('pay'))
+        return await child('ship', 'ship', 0, { orderingKey: 'a' })
+      })
+    await using lost = await createAgent({ home: pathOf('old') })
+    const job = await lost.jobs.submit('order')
+    await save()
+    serve(lost)
+    await eventually(async () => (await job.status()).sleep)
+    await lost.close()
+    await ok('restore saved --to kept --after old')
+    await using kept = await createAgent({ home: pathOf('kept') })
+    serve(kept)
+    kept.jobs.work('ship', () => ran.push('ship'))
+    await sleep(700)
+    assert.deepEqual(ran, ['pay'])
+    await ok('restore --done --home kept')
+    await (await kept.jobs.get(job.id)).result()
+    assert.deepEqual(ran, ['pay', 'ship'])
+  },
+)
 
 test('a restored authority vouches for no certificate that was revoked since', slow, async (t) => {
   const { run, ok, save } = desk(t)
@@ -108,11 +174,11 @@ test('a restored authority vouches for no certificate that was revoked since', s
 })
 
 test('a backup from before the first use gives no privacy budget back', slow, async (t) => {
-  const { place, ok, save } = desk(t)
+  const { pathOf, ok, save } = desk(t)
   const predict = (home: string, count: number) =>
-    chargePredictions(fileStore(place(home)), { count, epsilon: 1, budget: 4 })
-  const uses = () => loadUses(fileStore(place('held')), { epsilon: 4, delta: 1e-5 })
-  await (await createAgent({ home: place('old') })).close()
+    chargePredictions(fileStore(pathOf(home)), { count, epsilon: 1, budget: 4 })
+  const uses = () => loadUses(fileStore(pathOf('held')), { epsilon: 4, delta: 1e-5 })
+  await (await createAgent({ home: pathOf('old') })).close()
   await save()
   await predict('old', 3)
   await ok('restore saved --to held')
@@ -128,8 +194,8 @@ test('a backup from before the first use gives no privacy budget back', slow, as
 })
 
 test('a join token that was withdrawn after the backup stays invalid', slow, async (t) => {
-  const { place, ok, save } = desk(t)
-  const start = (home: string) => createAgent({ home: place(home), listen: ['/memory/voided'] })
+  const { pathOf, ok, save } = desk(t)
+  const start = (home: string) => createAgent({ home: pathOf(home), listen: ['/memory/voided'] })
   await using lost = await start('old')
   const token = await lost.invite()
   await save()

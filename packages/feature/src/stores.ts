@@ -39,8 +39,10 @@ export interface Restoring {
   readonly names: readonly string[]
   /** All agents that share this state are restored, so none is left from which this one could catch up. */
   readonly isWholeCluster: boolean
-  /** The home that the backup was made of, if it can still be read. Take only removals and revocations from it. */
+  /** The home that the backup was made of, if it can still be read. It may have been compromised, so take nothing from it that grants a right. */
   readonly original?: string | undefined
+  /** Lets no job of the home start until its owner confirms the restore. */
+  holdJobs(): void
   /** Moves a folder of the home out of the way, and returns its new name. */
   setAside(name: string): Promise<string>
 }

@@ -89,7 +89,6 @@ export const restore = defineCommand({
       passphrase,
       after,
       isWholeCluster,
-      holdsJobs: true,
     })
     const { todo, trustTodo, putBack, withdrawn } = restored
     const [made, files] = [

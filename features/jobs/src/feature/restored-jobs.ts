@@ -1,91 +1,122 @@
-// The jobs of a restored keeper. Those that its original has cancelled since the backup stay cancelled.
+// The jobs of a restored keeper. With its original, each job is as far as it has come there.
+//
+// The original may have been compromised. So its ends are taken at once, but jobs wait for the owner if
+// it has given them anything from which they would go on.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { Restoring } from '@myelin/feature'
-import { type Database, readDatabaseCopy } from '@myelin/storage'
-import { isEnd, jobStates } from '../backend.ts'
-import { childJobId } from '../job-rules.ts'
-import { entryKinds } from '../journal.ts'
+import { readDatabaseCopy, restoreHold } from '@myelin/storage'
+import { isEnd } from '../backend.ts'
+import type { JobEntry } from '../keeper/job-entry.ts'
 import { followUp } from '../keeper/job-family.ts'
 import { JobRows } from '../keeper/job-rows.ts'
+import { changingOf } from '../keeper/job-schema.ts'
 import { JobStates } from '../keeper/job-states.ts'
-import { decodeField } from '../rpc/fields.ts'
-import { childEndField } from '../steps/entries.ts'
+import { sweptMax } from '../limits.ts'
 import { jobsFile } from './names.ts'
 
 const goneBack =
   'Jobs that have ended after the backup run again, and later ones are missing. See "myelin job list".'
 const cancelAgain =
-  'Before you confirm the restore, repeat each "myelin job cancel" since the backup.'
+  'Before you confirm the restore, cancel each job that has ended since the backup with "myelin job cancel".'
+const laterMissing =
+  'Jobs are as far as the original has them, but later ones that have not ended are missing. See "myelin job list".'
+const unchecked =
+  'No job starts until you confirm the restore, because some go on from steps, checkpoints or retries of the original; if you doubt it, check them with "myelin job show".'
 
-/** `live` are not cancelled, and `succeeded` are the children whose results their parents keep. */
-type JobIds = Readonly<Record<'present' | 'live' | 'succeeded', ReadonlySet<string>>>
-
-const noIds: JobIds = { present: new Set(), live: new Set(), succeeded: new Set() }
+interface Carried {
+  /** The number of jobs that the original lacks, and that had not ended. */
+  readonly cancelled: number
+  readonly needsConfirmation: boolean
+}
 
 /** Returns what the owner has to do. */
-export async function restoreJobs({ folder, original }: Restoring): Promise<readonly string[]> {
+export async function restoreJobs(restoring: Restoring): Promise<readonly string[]> {
+  const { folder, original } = restoring
   if (original === undefined) return [goneBack, cancelAgain]
-  const from = join(original, jobsFile)
-  const { present, live, succeeded } = existsSync(from)
-    ? await readDatabaseCopy(from, folder, idsIn)
-    : noIds
-  const path = join(folder, jobsFile)
-  const saved = await readDatabaseCopy(path, folder, idsIn)
+  const { cancelled, needsConfirmation } = await withRows(join(folder, jobsFile), (rows) => {
+    const from = join(original, jobsFile)
+    const carry = (path: string | undefined) => withRows(path, (later) => carryOver(rows, later))
+    if (!existsSync(from)) return carry(undefined)
+    return readDatabaseCopy(from, folder, ({ sqlite }) => carry(sqlite.location() as string))
+  })
+  const isHeld = needsConfirmation || restoreHold(original, 'jobs')()
+  if (isHeld) restoring.holdJobs()
+  const lacking = `Jobs that the original lacks are cancelled (${cancelled}); "myelin job retry" runs one again.`
+  return [laterMissing].concat(cancelled > 0 ? lacking : [], isHeld ? unchecked : [])
+}
+
+async function withRows<Value>(
+  path: string | undefined,
+  use: (rows: JobRows) => Promise<Value>,
+): Promise<Value> {
   const rows = JobRows.open(path, () => {})
-  let count = 0
-  let isInDoubt = false
   try {
-    const states: JobStates = new JobStates({
-      rows,
-      clock: systemClock,
-      random: systemRandom,
-      changed: (entry) => followUp(states, entry),
-    })
-    const isInSucceeded = (id: string | undefined): boolean =>
-      id !== undefined &&
-      !present.has(id) &&
-      (succeeded.has(id) || isInSucceeded(states.find(id)?.journal?.parent?.id))
-    for (const id of saved.live) {
-      // A job that the original has deleted may have been cancelled, too.
-      const entry = live.has(id) || succeeded.has(id) ? undefined : states.find(id)
-      if (entry === undefined || isEnd(entry.state)) continue
-      // Nothing tells how the descendants of a succeeded child have ended, and it needs them again.
-      if (isInSucceeded(id)) {
-        isInDoubt = true
-        continue
-      }
-      states.cancel(entry)
-      count += 1
-    }
-    await rows.settled()
+    return await use(rows)
   } finally {
     await rows.close()
   }
-  const cancelled = `Jobs that the original has cancelled or lacks are cancelled (${count}); "myelin job retry" runs one again.`
-  return [goneBack].concat(count > 0 ? cancelled : [], isInDoubt ? cancelAgain : [])
 }
 
-function idsIn(database: Database): JobIds {
-  const rows = database.rows('SELECT id, state != ? FROM job', [jobStates.indexOf('cancelled')])
-  return {
-    present: new Set(rows.map(([id]) => String(id))),
-    live: new Set(rows.flatMap(([id, isLive]) => (isLive ? String(id) : []))),
-    succeeded: new Set(succeededChildren(database)),
+async function carryOver(rows: JobRows, original: JobRows): Promise<Carried> {
+  const lacking: string[] = []
+  for (const saved of rows.all())
+    if (!isEnd(saved.state) && original.find(saved.id)?.createdMs !== saved.createdMs)
+      lacking.push(saved.id)
+  const ordered: string[] = []
+  let [count, needsConfirmation] = [0, false]
+  // A parent comes before its children.
+  for (const later of original.all()) {
+    const saved = rows.find(later.id)
+    if (!isTaken(rows, saved, later)) continue
+    needsConfirmation ||= !isEnd(later.state) && goesOnDifferently(saved, later)
+    rows.takeOver(requeued(rows, saved, later), { saved, from: original })
+    if (later.journal?.ordering !== undefined) ordered.push(later.id)
+    if (++count % sweptMax === 0) await rows.settled()
   }
+  const states: JobStates = new JobStates({
+    rows,
+    clock: systemClock,
+    random: systemRandom,
+    changed: (entry) => followUp(states, entry),
+  })
+  for (const id of ordered) restoreOrder(states, states.find(id) as JobEntry)
+  // A job that the original has deleted may have been done or cancelled.
+  for (const id of lacking) states.cancel(states.find(id) as JobEntry)
+  await rows.settled()
+  return { cancelled: lacking.length, needsConfirmation }
 }
 
-function* succeededChildren(database: Database): Generator<string> {
-  // A file of an earlier format has no journal.
-  if (database.rows("SELECT 1 FROM sqlite_schema WHERE name = 'journal'", []).length === 0) return
-  const sql = 'SELECT id, created, name, data FROM journal JOIN job USING (seq) WHERE kind = ?'
-  for (const [id, created, name, data] of database.iterate(sql, [
-    entryKinds.indexOf('child-end'),
-  ])) {
-    const end = decodeField(childEndField, data as Uint8Array)
-    if (end !== undefined && end.fault === undefined)
-      yield childJobId({ id: String(id), createdMs: Number(created) }, String(name))
-  }
+function isTaken(rows: JobRows, saved: JobEntry | undefined, later: JobEntry): boolean {
+  const parent = later.journal?.parent
+  if (saved === undefined) return parent ? rows.find(parent.id) !== undefined : isEnd(later.state)
+  const [before, after] = [saved, later].map((one) => JSON.stringify(changingOf(one)))
+  return saved.createdMs === later.createdMs && before !== after
+}
+
+function goesOnDifferently(saved: JobEntry | undefined, later: JobEntry): boolean {
+  if (saved === undefined || isEnd(saved.state)) return true
+  const hasSaved = later.checkpointAt !== undefined && later.fence !== saved.fence
+  return hasSaved || (later.journal?.length ?? 0) !== (saved.journal?.length ?? 0)
+}
+
+/** The lists of ordering keys are those of the backup. A job that is not at its position there joins again. */
+function requeued(rows: JobRows, saved: JobEntry | undefined, later: JobEntry): JobEntry {
+  const { journal } = later
+  const [before, ordering] = [saved?.journal?.ordering, journal?.ordering]
+  if (journal === undefined || ordering === undefined) return later
+  if (!isEnd(later.state) && before?.round === ordering.round) return later
+  rows.limits.leave(ordering.key, later.id)
+  if (isEnd(later.state)) return later
+  const joining = { ...journal, ordering: { ...ordering, phase: 'joining' as const } }
+  return { ...later, state: 'delayed', dueMs: undefined, journal: joining }
+}
+
+function restoreOrder(states: JobStates, job: JobEntry): void {
+  followUp(states, job)
+  const firstId = states.rows.limits.first(job.journal?.ordering?.key ?? '')
+  const first = firstId === undefined ? undefined : states.find(firstId)
+  if (first !== undefined) states.journals.place(first, 'first')
 }

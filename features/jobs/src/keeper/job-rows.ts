@@ -136,6 +136,17 @@ export class JobRows {
     this.tallies.count(entry.queue, entry.state, -1)
   }
 
+  /** Copies a job of another file with its values. If this one has it as `saved`, its order stays as it is here. */
+  takeOver(
+    later: JobEntry,
+    { saved, from }: { readonly saved: JobEntry | undefined; readonly from: JobRows },
+  ): void {
+    const entry = { ...later, seq: saved?.seq ?? this.nextSeq() }
+    if (saved === undefined) this.insert(entry)
+    else this.update({ ...entry, queue: saved.queue }, saved.state)
+    this.values.copy(from.values, { from: later.seq, to: entry.seq, hasOrder: saved !== undefined })
+  }
+
   setSubmitter(id: string, submitter: string): void {
     this.#run('UPDATE job SET submitter = ? WHERE id = ?', [submitter, id])
   }
@@ -152,6 +163,16 @@ export class JobRows {
 
   at(seq: number): JobEntry {
     return this.#entries('SELECT * FROM job WHERE seq = ?', [seq])[0] as JobEntry
+  }
+
+  /** The oldest first. They are read in batches, so the caller may change the rows meanwhile. */
+  *all(): Generator<JobEntry> {
+    const sql = 'SELECT * FROM job WHERE seq > ? ORDER BY seq LIMIT ?'
+    for (let seq: number | undefined = 0; seq !== undefined; ) {
+      const batch = this.#entries(sql, [seq, scannedMax])
+      yield* batch
+      seq = batch.at(-1)?.seq
+    }
   }
 
   running(): readonly JobEntry[] {

@@ -24,6 +24,10 @@ export const journalSchema = `
 const fromIndex = `SELECT first, parts FROM part WHERE seq = ?1
   AND first >= (SELECT max(first) FROM part WHERE seq = ?1 AND first <= ?2) ORDER BY first`
 
+/** The first column of each is `seq`. */
+const orderTables = ['input', 'name']
+const progressTables = ['checkpoint', 'result', 'part', 'journal']
+
 export type Write = (sql: string, values: readonly SQLInputValue[]) => void
 
 export class JobValues {
@@ -126,8 +130,26 @@ export class JobValues {
     this.putParts(seq, Number(first), unpack(packed).slice(0, index - Number(first)))
   }
 
+  /** Replaces the values of a job with those that it has in another file. */
+  copy(
+    source: JobValues,
+    {
+      from,
+      to,
+      hasOrder,
+    }: { readonly from: number; readonly to: number; readonly hasOrder: boolean },
+  ): void {
+    for (const table of hasOrder ? progressTables : [...orderTables, ...progressTables]) {
+      this.#write(`DELETE FROM ${table} WHERE seq = ?`, [to])
+      for (const row of source.#database.iterate(`SELECT * FROM ${table} WHERE seq = ?`, [from])) {
+        const values = row.with(0, to) as SQLInputValue[]
+        this.#write(`INSERT INTO ${table} VALUES (${values.map(() => '?').join()})`, values)
+      }
+    }
+  }
+
   delete(seq: number): void {
-    for (const table of ['input', 'checkpoint', 'result', 'part', 'journal', 'name'])
+    for (const table of [...orderTables, ...progressTables])
       this.#write(`DELETE FROM ${table} WHERE seq = ?`, [seq])
   }
 

@@ -196,34 +196,33 @@ test('a keeper cannot approve by naming itself the submitter', slow, async (t) =
   )
 })
 
-test(
-  'a restore runs a child again that has succeeded and is gone, but no cancelled one',
-  slow,
-  async (t) => {
-    const { bootAtHome, folder } = scene(t)
-    const [original, backup] = [join(folder, 'solo'), join(folder, 'backup')]
-    const first = await bootAtHome('solo')
-    first.jobs.work('q', ({ child }) => Promise.all([child('a', 'middle'), child('b', 'unwanted')]))
-    first.jobs.work('middle', ({ child }) => child('a', 'leaf'))
-    await first.jobs.submit('q')
-    await eventually(async () => (await first.jobs.list({ state: 'delayed' })).length === 2)
-    await first.close()
-    cpSync(original, backup, { recursive: true })
-    const second = await bootAtHome('solo')
-    second.jobs.work('leaf', () => 7)
-    second.jobs.work('middle', ({ child }) => child('a', 'leaf'))
-    await eventually(async () => (await second.jobs.list({ state: 'done' })).length === 2)
-    await second.jobs.delete({ state: 'done' })
-    await second.jobs.delete({ queue: 'unwanted', state: 'waiting' })
-    await second.close()
-    assert.match(`${await restoreJobs({ folder: backup, original } as never)}`, /repeat each/)
-    const cancelled = await (await bootAtHome('backup')).jobs.list({ state: 'cancelled' })
-    assert.deepEqual(
-      cancelled.map(({ queue }) => queue),
-      ['unwanted'],
-    )
-  },
-)
+test('a restore runs no child again whose end its parent has in the original', slow, async (t) => {
+  const { bootAtHome, folder } = scene(t)
+  const [original, backup] = [join(folder, 'solo'), join(folder, 'backup')]
+  const first = await bootAtHome('solo')
+  first.jobs.work('q', ({ child }) => Promise.all([child('a', 'middle'), child('b', 'unwanted')]))
+  first.jobs.work('middle', ({ child }) => child('a', 'leaf'))
+  await first.jobs.submit('q')
+  await eventually(async () => (await first.jobs.list({ state: 'delayed' })).length === 2)
+  await first.close()
+  cpSync(original, backup, { recursive: true })
+  const second = await bootAtHome('solo')
+  second.jobs.work('leaf', () => 7)
+  second.jobs.work('middle', ({ child }) => child('a', 'leaf'))
+  await eventually(async () => (await second.jobs.list({ state: 'done' })).length === 2)
+  await second.jobs.delete({ state: 'done' })
+  await second.jobs.delete({ queue: 'unwanted', state: 'waiting' })
+  await second.close()
+  await restoreJobs({ folder: backup, original, holdJobs: () => {} } as never)
+  const { jobs } = await bootAtHome('backup')
+  const cancelled = await jobs.list({ state: 'cancelled' })
+  assert.deepEqual(cancelled.map(({ queue }) => queue).toSorted(), ['leaf', 'middle', 'unwanted'])
+  jobs.work('q', ({ child }) =>
+    Promise.all([child('a', 'middle'), child('b', 'unwanted').catch(({ code }) => code)]),
+  )
+  const [parent] = await jobs.list({ queue: 'q' })
+  assert.deepEqual(await (await jobs.get(`${parent?.id}`)).result(), [7, 'JOB_CANCELLED'])
+})
 
 test('a retry of all dead jobs runs no child whose parent has gone on', slow, async (t) => {
   const agent = await scene(t).boot('solo')

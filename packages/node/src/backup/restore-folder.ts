@@ -13,7 +13,7 @@ import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
-import { restoreHold } from '@myelin/storage'
+import { type RestoreHold, restoreHold } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
 import { homeDatabaseName } from '../home/home-database.ts'
 import { refuseDeepHome } from '../home/home-place.ts'
@@ -65,8 +65,6 @@ export interface RestoreOptions {
   readonly passphrase?: string | undefined
   /** The original home, if it can still be read. What it has removed or revoked since stays so. */
   readonly after?: string | undefined
-  /** Holds back the kept jobs from the agent's own workers too, until `confirmRestore`. The command does so. */
-  readonly holdsJobs?: boolean | undefined
   /** Features of your own, which may have something to say of their stores. */
   readonly features?: readonly AnyFeature[] | undefined
   readonly clock?: Clock
@@ -86,13 +84,14 @@ export interface RestoredFolder extends BackupManifest {
 
 type Effects = Omit<RestoredFolder, keyof BackupManifest | 'putBack'>
 
+const allHolds: readonly RestoreHold[] = ['peers', 'jobs']
+
 const restoreRules: OptionRules<RestoreOptions> = {
   from: is.text,
   folder: is.text,
   isWholeCluster: is.flag,
   passphrase: is.text,
   after: is.text,
-  holdsJobs: is.flag,
   features: is.list,
   clock: is.object,
   random: is.object,
@@ -119,13 +118,13 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredFo
     options.after === undefined || manifest.kind !== 'agent'
       ? undefined
       : await readOriginalSettings(options.after, settings)
-  let wasHeld = false
+  let holds: readonly RestoreHold[] = []
   let effects = await makeFolder(folder, async (partial) => {
     await copyFiles(options, { manifest, key, partial })
     const effects = await renewHomes(options, manifest, partial)
-    wasHeld = restoreHold(partial, 'peers')()
+    holds = allHolds.filter((one) => restoreHold(partial, one)())
     // Settings can be compared only in their places, and the process may end before that.
-    if (later !== undefined) await hold(partial, true, options)
+    if (later !== undefined) await keepHolds(partial, allHolds)
     const trustTodo = [...effects.trustTodo, ...(later === undefined ? [] : [uncompared])]
     await keep(partial, { ...effects, trustTodo }, settings)
     return effects
@@ -144,15 +143,11 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredFo
       trustTodo: [...effects.trustTodo, ...doubts.map((doubt) => `${doubt} ${heldUntilDone}`)],
       withdrawn: effects.withdrawn + count,
     }
-    if (!wasHeld && doubts.length === 0) await hold(folder, false, options)
+    if (doubts.length === 0) await keepHolds(folder, holds)
   }
   if (later !== undefined || kept.length < settings.length) await keep(folder, effects, kept)
   const done = places.filter((place) => place !== undefined)
   return { ...manifest, ...effects, todo: todoWith(effects, kept), putBack: done }
-}
-
-function hold(home: string, isHeld: boolean, { holdsJobs }: RestoreOptions): Promise<void> {
-  return keepHolds(home, !isHeld ? [] : holdsJobs ? ['peers', 'jobs'] : ['peers'])
 }
 
 async function copyFiles(
@@ -210,14 +205,16 @@ async function renewHomes(
     if (isHeld) trustTodo.unshift(where + (isBack ? removedHome : doubt))
     const { doubts = [], notes = [] } = carried ?? {}
     trustTodo.unshift(...doubts.map((one) => `${where}${one} ${heldUntilDone}`))
-    await hold(folder, isHeld || doubts.length > 0, options)
+    const holds = new Set(isHeld || doubts.length > 0 ? allHolds : [])
+    const holdJobs = (): void => void holds.add('jobs')
     const aside = (name: string) => setAside(folder, name)
-    const restoring = { folder, names, isWholeCluster, original, setAside: aside }
+    const restoring = { folder, names, isWholeCluster, original, holdJobs, setAside: aside }
     const sentences = [
       ...notes,
       ...(await applyRestoreEffects(restoring, features)),
       ...(await certificateSteps(folder, clock.wallMs())),
     ]
+    await keepHolds(folder, [...holds])
     todo.unshift(...sentences.map((sentence) => where + sentence))
   }
   const [mail, audit] = [elsewhere['mail/mail.db'], elsewhere['audit/log.db']]
