@@ -31,7 +31,7 @@ export const receiptMs = 1000
 export const mailedTopicsMax = 4096
 /** The pause between two attempts to reach a peer, in ms. */
 export const peerRetryMs = 250
-/** How long a broker keeps the session of a bridge, and how long mail is tried, in ms. */
+/** How long a broker keeps the session of a bridge, in ms. */
 export const keptMs = 7 * 86_400_000
 /** The same for the session of a client without a stable id, which no restart finds again. */
 export const passingSessionMs = 3_600_000

@@ -1,10 +1,7 @@
 // The limits for mail in engines.
 
-/**
- * How long an engine keeps mail that is not fetched, in ms: 30 days, which is as long as mail can
- * be valid.
- */
-export const engineMailMs = 30 * 24 * 3_600_000
+/** How long an engine keeps a peer record, in ms: 30 days, which is as long as one is valid. */
+export const engineRecordMs = 30 * 24 * 3_600_000
 /** How long an engine recognises a parcel that is sent again, in ms. */
 export const engineRepeatMs = 600_000
 /** The most parcels that may wait for one recipient. */

@@ -33,12 +33,12 @@ type Take = (sealed: Uint8Array) => Promise<Taking>
 type Streams = readonly [Buffer, readonly [id: Buffer, fields: readonly [Buffer, Buffer]][]][]
 
 const keepScript = `
-local stream, mark, parcel, parcelsMax, markMs, streamMs = unpack(ARGV)
+local stream, mark, parcel, parcelsMax, markMs = unpack(ARGV)
 if redis.call('EXISTS', mark) == 1 then return 1 end
 if redis.call('XLEN', stream) >= tonumber(parcelsMax) then return 0 end
 redis.call('XADD', stream, '*', 'mail', parcel)
 redis.call('SET', mark, '1', 'PX', markMs)
-redis.call('PEXPIRE', stream, streamMs)
+redis.pcall('PERSIST', stream)
 return 1`
 
 /**
@@ -154,7 +154,7 @@ class RedisEngine implements MailEngine {
   }
 
   async #put(key: string, encoded: Uint8Array): Promise<void> {
-    const ms = String(limits.engineMailMs)
+    const ms = String(limits.engineRecordMs)
     await this.#link.send(['SET', key, Buffer.from(encoded), 'PX', ms]).catch(asOutage)
   }
 
@@ -165,7 +165,7 @@ class RedisEngine implements MailEngine {
 
   async #keep(to: AgentId, id: string, sealed: Uint8Array): Promise<void> {
     const keys = [this.#keyOf('mail', to), `${this.#keyOf('had', to)}:${id}`]
-    const bounds = [limits.engineParcelsMax, limits.engineRepeatMs, limits.engineMailMs].map(String)
+    const bounds = [limits.engineParcelsMax, limits.engineRepeatMs].map(String)
     const words = [...keys, Buffer.from(sealed), ...bounds]
     if ((await this.#link.confirmed(() => this.#link.evaluate(keepScript, words))) === 1) return
     const message = `Redis holds ${limits.engineParcelsMax} parcels for this agent already, which is the limit; the mail waits until the agent has fetched some`

@@ -64,6 +64,19 @@ test('an agent that leaves takes its consumer along, and its mail stays', { skip
   assert.equal(await fetchOne(engine, agent), 'a')
 })
 
+test('the stream of mail has no age limit, also if 0.4.0 has made it', { skip }, async (t) => {
+  await using server = await natsServer()
+  await using _first = await engineAt(server)
+  const connection = await connect({ servers: server.url })
+  t.after(() => connection.close())
+  const { streams } = await jetstreamManager(connection)
+  const age = async () => (await streams.info('MYELIN_MAIL')).config.max_age
+  assert.equal(await age(), 0)
+  await streams.update('MYELIN_MAIL', { max_age: 30 * 86_400e9 })
+  await using _second = await engineAt(server)
+  assert.equal(await age(), 0)
+})
+
 test('at the limit, a consumer that nobody uses makes room', { skip }, async () => {
   await using server = await natsServer(undefined, natsAccount('jetstream { max_consumers: 1 }'))
   await using engine = await engineAt(server)

@@ -7,7 +7,7 @@ import { GivenMails } from '../src/relay/given-mails.ts'
 const [ann, bob] = ['ann', 'bob'] as [AgentId, AgentId]
 const relay = { name: 'relay' }
 const mail = (sequence: number) =>
-  ({ id: Uint8Array.of(sequence), priority: 'normal', sequence }) as const
+  ({ id: Uint8Array.of(sequence), priority: 'normal', sequence, createdMs: 0 }) as const
 
 test('what a keeper was given is forgotten when it is confirmed, or old', async () => {
   const clock = new VirtualClock()

@@ -25,7 +25,7 @@ import { verifyEvidence } from '@myelin/guard'
 import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
 import { patientMs, verifies } from '@myelin/testkit'
 import fc from 'fast-check'
-import { mailAgainMs } from '../src/mailbox/limits.ts'
+import { mailAgainMs, mailNeverMs } from '../src/mailbox/limits.ts'
 import { givenMs } from '../src/relay/limits.ts'
 
 verifies('R232')
@@ -164,6 +164,27 @@ test('a relay has it in writing that it keeps mail, and hands it over after a re
   assert.deepEqual(world.seen, ['1', '2', '3'])
   assert.deepEqual(after.use, { parcels: 0, bytes: 0 })
   await clock.advance(0)
+})
+
+test('a full relay keeps mail without a time to live for a year, while its sender is gone', async () => {
+  const world = await RelayWorld.open()
+  const { alice, bob, clock } = world
+  let isConnected = false
+  const relay = world.relay({ isConnected: () => isConnected, limits: { parcelsMax: 1 } })
+  world.join(alice, bob, [keeperOf(relay, alice)])
+  await alice.mailbox.send(bob.keys.agent, 'data', utf8Encode('tea'), {})
+  alice.mailbox.stop(new Error('gone'))
+  const [id, record] = [new Uint8Array(16), world.recordOf(bob)]
+  await clock.advance(365 * dayMs)
+  const times = { createdMs: clock.wallMs(), expiresMs: mailNeverMs }
+  const more = { id, type: 'data', payload: id, ...times }
+  const sealed = await sealMail(more, { signer: alice.keys, record, random })
+  const refusal = await faultOf(relay.keep(alice.keys.agent, parcelOf(sealed as Uint8Array)))
+  assert.equal(refusal, 'relay_full')
+  isConnected = true
+  relay.pump(bob.keys.agent)
+  await world.settle()
+  assert.deepEqual(world.seen, ['tea'])
 })
 
 test('a mail that a relay keeps is known by its key when it is sent again', async () => {

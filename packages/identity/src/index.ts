@@ -68,7 +68,7 @@ export {
   sealStaticKey,
   unsealStaticKey,
 } from './keys/static-key-file.ts'
-export { batchEnvelopesMax, sealedMailSkewMs } from './limits.ts'
+export { batchEnvelopesMax, mailNeverMs, sealedMailSkewMs } from './limits.ts'
 export {
   type MailKeyFile,
   MailKeys,

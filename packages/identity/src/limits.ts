@@ -35,7 +35,11 @@ export const mailKeyRetentionMs = recordLifetimeMs + 24 * 3_600_000
 /** Mail keys of one agent, including the current one. */
 export const mailKeysMax = 8
 
-/** How long encrypted mail can be valid: 30 days in ms. */
+/** How long an agent that was off keeps expired mail keys, to fetch what relays hold: a day in ms. */
+export const mailKeyGraceMs = 86_400_000
+/** The expiry of mail without a time to live. It is the latest time that a `Date` can hold. */
+export const mailNeverMs = 8_640_000_000_000_000
+/** The longest lifetime that encrypted mail can state: 30 days in ms. */
 export const sealedMailLifetimeMsMax = 30 * 24 * 3_600_000
 /**
  * How much the clocks of two agents may differ if mail travels through others: five minutes in ms.

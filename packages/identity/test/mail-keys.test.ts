@@ -41,7 +41,7 @@ test('a key is replaced after a week, and deleted when the last record with it h
   assert.deepEqual(again.current, mailKeys.current)
 })
 
-test('an agent that was switched off deletes at its start what no valid record names', async () => {
+test('an agent that was switched off deletes a day after its start what no valid record names', async () => {
   const store = memoryStore()
   using before = await MailKeys.open(keys, { store, random }, 0)
   const id = mailKeyId(before.current.publicKey)
@@ -53,7 +53,10 @@ test('an agent that was switched off deletes at its start what no valid record n
     lastMs,
   )
   assert.ok(late.find(id))
-  using later = await MailKeys.open(keys, { store, random }, lastMs + dayMs)
+  using later = await MailKeys.open(keys, { store, random }, lastMs + 60 * dayMs)
+  await later.renew(lastMs + 61 * dayMs - 1)
+  assert.ok(later.find(id), 'relays may hold mail for it')
+  await later.renew(lastMs + 61 * dayMs)
   assert.equal(later.find(id), undefined)
   const file = copyOf(await store.get('mail.key'))
   using thief = await MailKeys.open(keys, { store: file, random }, 0)

@@ -166,13 +166,13 @@ test('mail out of its time is refused by name', async () => {
   assert.equal(fault(sealed, bob, nowMs + hourMs), 'mail_expired')
   assert.equal(fault(sealed, bob, nowMs - hourMs), 'none')
   assert.equal(fault(sealed, bob, nowMs - 25 * hourMs), 'mail_not_yet_valid')
-  const long = { createdMs: nowMs - 20 * 24 * hourMs, expiresMs: nowMs + 20 * 24 * hourMs }
-  assert.equal(fault(await seal(alice, bob, long)), 'mail_lifetime')
+  const timestampMs = nowMs - 30 * 24 * hourMs
+  assert.equal(fault(await resigned({ timestampMs }, alice.keys)), 'mail_lifetime')
 })
 
-test('mail is not valid for longer than the record whose key it is sealed to', async () => {
+test('mail that expires is not valid for longer than the record whose key it is sealed to', async () => {
   const head = inspectSealedMail(
-    await seal(alice, bob, { createdMs: nowMs + 1, expiresMs: Number.MAX_SAFE_INTEGER }),
+    await seal(alice, bob, { createdMs: nowMs + 1, expiresMs: nowMs + 1000 * hourMs }),
     nowMs,
   )
   assert.equal(head.ok && head.value.expiresMs, bob.record.expiresMs)

@@ -57,7 +57,11 @@ export const send = defineCommand({
       describes:
         'circuit (onion routing) or mix (mixnet) hide who talks to whom. For mail also direct, relay or bundle.',
     },
-    ttl: { kind: 'text', value: 'TIME', describes: 'For mail: how long to try, such as 12h.' },
+    ttl: {
+      kind: 'text',
+      value: 'TIME',
+      describes: 'For mail: expire after this time, such as 12h.',
+    },
     key: {
       kind: 'text',
       value: 'KEY',

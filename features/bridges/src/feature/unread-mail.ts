@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { RecentMap } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { keptMs, mailedTopicsMax, receiptMs } from '../limits.ts'
+import { mailedTopicsMax, receiptMs } from '../limits.ts'
 import { codeOf } from '../peer-lanes.ts'
 
 export type MailingAgent = Pick<Agent, 'send'> & {
@@ -42,7 +42,7 @@ export class UnreadMail {
     topic.sent += 1
     const { sent } = topic
     const receipt = asksReceipt && !topic.isAsking ? 'delivered' : 'none'
-    const sending = this.#agent.send(to, type, value, { receipt, ttlMs: keptMs })
+    const sending = this.#agent.send(to, type, value, { receipt })
     if (receipt === 'none') return void (await sending)
     topic.isAsking = true
     const delivery = async () => {

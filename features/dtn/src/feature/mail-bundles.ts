@@ -5,7 +5,13 @@
 
 import type { Clock, Random } from '@myelin/base'
 import type { Fabric, RouteCost } from '@myelin/fabric'
-import { type MailKeeper, type SealedPathParts, sealedPath, tooLargeForPath } from '@myelin/fabric'
+import {
+  type MailKeeper,
+  mailTtlMsMax,
+  type SealedPathParts,
+  sealedPath,
+  tooLargeForPath,
+} from '@myelin/fabric'
 import { type AgentId, inspectSealedMail } from '@myelin/identity'
 import type { Endpoint } from '../bundle/endpoint.ts'
 import type { BundleNode } from '../node/bundle-node.ts'
@@ -43,7 +49,8 @@ export function mailByBundles(parts: MailBundlesParts): Disposable {
         )
       const head = inspectSealedMail(sealed, clock.wallMs())
       if (!head.ok) throw new Error(`the mail is sealed wrongly: ${head.fault}`)
-      const lifetimeMs = Math.ceil(head.value.expiresMs - clock.wallMs())
+      // Each bundle has a lifetime. Mail that outlives it is still in the outbox, and leaves in another.
+      const lifetimeMs = Math.min(Math.ceil(head.value.expiresMs - clock.wallMs()), mailTtlMsMax)
       const [source, destination] = [mailEndpoint(node.node), mailEndpoint(nodeOfAgent(to))]
       await node.send({ source, destination, payload: sealed, lifetimeMs })
       return undefined

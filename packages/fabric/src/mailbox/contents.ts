@@ -83,7 +83,7 @@ export function readContents(parts: ContentsParts): Contents {
   const dead = new DeadLetters(store)
   const traces = new MailTraces(store)
   const outgoing = new OutgoingMail({ ...parts, dead, traces, options })
-  const quota = new InboxQuota(options, store.unreadUse())
+  const quota = new InboxQuota(options, store.unreadUse(), dead.use.in)
   const receipts = new OwedReceipts(parts)
   const mailDispatcher = new MailDispatcher({ ...parts, dead, options, quota, receipts })
   const incoming = new IncomingMail({

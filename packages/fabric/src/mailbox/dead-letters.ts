@@ -1,25 +1,29 @@
 // Mails that ended without being handled, with the reason. You can look at them and revive them.
-// Their number is limited: if there are too many, the oldest of the peer with the most is deleted.
+// They take the room of new mail until then. Only those that outlived the time that their sender
+// had set take none, and are deleted if there are too many.
 
 import type { AgentId } from '@myelin/identity'
 import { hides, keepDeadPath, keptDeadPaths } from './hidden-paths.ts'
-import { deadLettersMax } from './limits.ts'
+import { expiredLettersMax } from './limits.ts'
 import type { PathWish } from './path-choice.ts'
 import type { DeadLetter, MailPathName, MailStore } from './ports.ts'
+import { Tally } from './tally.ts'
 
 export class DeadLetters {
+  /** The room that they take in the inbox and in the outbox. */
+  readonly use: Readonly<Record<DeadLetter['side'], Tally>> = { in: new Tally(), out: new Tally() }
   readonly #store: MailStore
-  /** The numbers of the dead letters by peer, the oldest first. */
-  readonly #byPeer = new Map<AgentId, number[]>()
+  /** The numbers of the expired ones by peer, the oldest first. */
+  readonly #expired = new Map<AgentId, Set<number>>()
   readonly #paths: Map<number, MailPathName>
-  #count = 0
+  #expiredCount = 0
 
   constructor(store: MailStore) {
     this.#store = store
     this.#paths = new Map(keptDeadPaths(store))
     for (let after = 0; ; ) {
       const letters = store.deadLetters(after, pageMax)
-      for (const { peer, number } of letters) this.#note(peer, number)
+      for (const letter of letters) this.#note(letter)
       const last = letters.at(-1)
       if (last === undefined) return
       after = last.number
@@ -27,14 +31,14 @@ export class DeadLetters {
   }
 
   get count(): number {
-    return this.#count
+    return this.#expiredCount + this.use.in.total.messages + this.use.out.total.messages
   }
 
   /** `path` is the one that outgoing mail has asked for. */
   bury(letter: Omit<DeadLetter, 'number'>, path?: PathWish): void {
-    if (this.#count >= deadLettersMax) this.#forgetOne()
+    if (isExpired(letter) && this.#expiredCount >= expiredLettersMax) this.#deleteOneExpired()
     const number = this.#store.bury(letter)
-    this.#note(letter.peer, number)
+    this.#note({ ...letter, number })
     if (!hides(path)) return
     this.#paths.set(number, path)
     keepDeadPath(this.#store, number, path)
@@ -54,33 +58,44 @@ export class DeadLetters {
   take(number: number): DeadLetter | undefined {
     const [letter] = this.#store.deadLetters(number - 1, 1)
     if (letter?.number !== number) return undefined
-    this.#forget(letter.peer, number)
+    if (isExpired(letter)) this.#deleteExpired(letter.peer, number)
+    else {
+      this.use[letter.side].count(letter.peer, -1, -letter.mail.payload.length)
+      this.#delete(number)
+    }
     return letter
   }
 
-  #note(peer: AgentId, number: number): void {
-    const numbers = this.#byPeer.get(peer)
-    if (numbers === undefined) this.#byPeer.set(peer, [number])
-    else numbers.push(number)
-    this.#count += 1
+  #note(letter: DeadLetter): void {
+    const { side, peer, number, mail } = letter
+    if (isExpired(letter)) {
+      this.#expired.set(peer, (this.#expired.get(peer) ?? new Set<number>()).add(number))
+      this.#expiredCount += 1
+    } else this.use[side].count(peer, 1, mail.payload.length)
   }
 
-  #forgetOne(): void {
-    let most: [AgentId, number[]] | undefined
-    for (const entry of this.#byPeer) if (entry[1].length > (most?.[1].length ?? 0)) most = entry
-    if (most !== undefined) this.#forget(most[0], most[1][0] as number)
+  #deleteOneExpired(): void {
+    let most: [AgentId, Set<number>] | undefined
+    for (const entry of this.#expired) if (entry[1].size > (most?.[1].size ?? 0)) most = entry
+    if (most !== undefined) this.#deleteExpired(most[0], most[1].values().next().value as number)
   }
 
-  #forget(peer: AgentId, number: number): void {
-    const numbers = this.#byPeer.get(peer)
-    const at = numbers?.indexOf(number) ?? -1
-    if (numbers === undefined || at === -1) return
-    numbers.splice(at, 1)
-    if (numbers.length === 0) this.#byPeer.delete(peer)
-    this.#count -= 1
+  #deleteExpired(peer: AgentId, number: number): void {
+    const numbers = this.#expired.get(peer)
+    if (numbers?.delete(number)) this.#expiredCount -= 1
+    if (numbers?.size === 0) this.#expired.delete(peer)
+    this.#delete(number)
+  }
+
+  #delete(number: number): void {
     this.#store.forget(number)
     if (this.#paths.delete(number)) keepDeadPath(this.#store, number, undefined)
   }
+}
+
+/** Stores keep whole milliseconds, and the answer has to be the same after a restart. */
+function isExpired({ mail, atMs }: Pick<DeadLetter, 'mail' | 'atMs'>): boolean {
+  return Math.floor(mail.expiresMs) <= Math.floor(atMs)
 }
 
 const pageMax = 100

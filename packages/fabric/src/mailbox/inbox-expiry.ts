@@ -31,7 +31,7 @@ export class InboxExpiry {
 
   /** Call this when a mail enters the inbox or returns to it. */
   watch(expiresMs: number): void {
-    if (expiresMs >= this.#dueMs) return
+    if (expiresMs >= this.#dueMs || expiresMs === limits.mailNeverMs) return
     this.#dueMs = expiresMs
     this.#schedule()
   }

@@ -4,13 +4,12 @@
 //
 // A sender with a new store begins its numbers anew, and only the latest stores of each sender are
 // remembered. For forgotten stores, the time of their newest mail is kept: mail that is no newer
-// may have been here before, and an attacker who captured it could send it again. It is refused
-// until no such mail can be valid any more.
+// may have been here before, and an attacker who captured it could send it again, so it is refused.
 
 import { base64Decode, base64Encode, type Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { InboxQuota } from './inbox-quota.ts'
-import { mailEpochsMax, mailForgottenMax, mailSendersMax, mailTtlMsMax } from './limits.ts'
+import { mailEpochsMax, mailForgottenMax, mailSendersMax } from './limits.ts'
 import { decodeMail, encodeMail } from './mail-codec.ts'
 import { type Mail, type MailStore, mailPriorities } from './ports.ts'
 import type { ReceiptReason } from './receipts.ts'
@@ -183,10 +182,8 @@ export class InboxLanes {
   #remember(from: AgentId, newestMs: number): void {
     const atMs = Math.max(newestMs, this.#forgotten.get(from) ?? 0)
     this.#forgotten.delete(from)
-    // Mail that is this old has expired, no matter which agent brings it.
-    const pastMs = this.#clock.wallMs() - mailTtlMsMax
-    for (const [agent, oldestMs] of this.#forgotten) {
-      if (oldestMs >= pastMs && this.#forgotten.size < mailForgottenMax) break
+    for (const agent of this.#forgotten.keys()) {
+      if (this.#forgotten.size < mailForgottenMax) break
       this.#forgotten.delete(agent)
       this.#store.note(`forgotten/${agent}`, undefined)
     }

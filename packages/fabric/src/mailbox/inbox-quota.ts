@@ -1,5 +1,5 @@
-// Counts unread mail, and mail that waits for its turn, in total and for each sender. A sender that
-// floods the inbox is told to wait; others are not affected.
+// Counts unread mail, mail that waits for its turn, and dead letters, in total and for each sender. A
+// sender that floods the inbox is told to wait; others are not affected.
 
 import type { AgentId } from '@myelin/identity'
 import {
@@ -9,25 +9,21 @@ import {
   mailSenderShare,
 } from './limits.ts'
 import type { InboxUse } from './ports.ts'
+import { Tally, type Use } from './tally.ts'
 
 export interface QuotaOptions {
   readonly inboxMessagesMax?: number
   readonly inboxBytesMax?: number
 }
 
-interface Use {
-  messages: number
-  bytes: number
-}
-
-const unused: Readonly<Use> = { messages: 0, bytes: 0 }
-
 export class InboxQuota {
   readonly #unread = new Tally()
   readonly #held = new Tally()
+  readonly #dead: Tally
   readonly #max: Use
 
-  constructor(options: QuotaOptions, uses: readonly InboxUse[]) {
+  constructor(options: QuotaOptions, uses: readonly InboxUse[], dead: Tally = new Tally()) {
+    this.#dead = dead
     const { inboxMessagesMax = mailInboxMessagesMax, inboxBytesMax = mailInboxBytesMax } = options
     this.#max = { messages: inboxMessagesMax, bytes: inboxBytesMax }
     for (const { from, messages, bytes } of uses) this.#unread.count(from, messages, bytes)
@@ -54,7 +50,7 @@ export class InboxQuota {
    */
   hasRoom(from: AgentId, bytes: number): boolean {
     const fits = (unit: keyof Use, more: number) =>
-      this.#unread.of(from)[unit] + more <= this.#share(from, unit)
+      this.#kept(from, unit) + more <= this.#share(from, unit)
     return fits('messages', 1) && fits('bytes', bytes)
   }
 
@@ -62,7 +58,7 @@ export class InboxQuota {
   hasRoomToHold(from: AgentId, bytes: number): boolean {
     const fits = (unit: keyof Use, more: number) => {
       const [held, share] = [this.#held.of(from)[unit] + more, this.#share(from, unit)]
-      return held <= share * mailHeldShare && held + this.#unread.of(from)[unit] <= share
+      return held <= share * mailHeldShare && held + this.#kept(from, unit) <= share
     }
     return fits('messages', 1) && fits('bytes', bytes)
   }
@@ -83,34 +79,15 @@ export class InboxQuota {
     this.#held.count(from, -1, -bytes)
   }
 
+  #kept(from: AgentId, unit: keyof Use): number {
+    return this.#unread.of(from)[unit] + this.#dead.of(from)[unit]
+  }
+
   #share(from: AgentId, unit: keyof Use): number {
-    const taken = this.#unread.ofOthers(from, unit) + this.#held.ofOthers(from, unit)
+    const taken =
+      this.#unread.ofOthers(from, unit) +
+      this.#held.ofOthers(from, unit) +
+      this.#dead.ofOthers(from, unit)
     return (this.#max[unit] - taken) * mailSenderShare
-  }
-}
-
-class Tally {
-  readonly total: Use = { ...unused }
-  readonly uses = new Map<AgentId, Use>()
-
-  of(from: AgentId): Readonly<Use> {
-    return this.uses.get(from) ?? unused
-  }
-
-  ofOthers(from: AgentId, unit: keyof Use): number {
-    return this.total[unit] - this.of(from)[unit]
-  }
-
-  count(from: AgentId, messages: number, bytes: number): void {
-    let use = this.uses.get(from)
-    if (use === undefined) {
-      use = { ...unused }
-      this.uses.set(from, use)
-    }
-    for (const counted of [this.total, use]) {
-      counted.messages += messages
-      counted.bytes += bytes
-    }
-    if (use.messages === 0) this.uses.delete(from)
   }
 }

@@ -2,6 +2,8 @@
 
 import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 
+export { mailNeverMs } from '@myelin/identity'
+
 /** Mails that travel together, and their bytes. A single mail may be larger. */
 export const mailBatchMessagesMax = 1024
 export const mailBatchBytesMax = 512 * kib
@@ -28,10 +30,10 @@ export const mailFlyingBytesMax = 12 * mib
 /** Further batches of critical and high priority. */
 export const mailBatchesUrgentMax = 2
 
-/** How long a mail is tried: a day by default, and 30 days at most. */
-export const mailTtlMs = 86_400_000
-/** The longest time for which a mail is tried, in ms. */
+/** The longest time to live that a sender can set, in ms. */
 export const mailTtlMsMax = 30 * 86_400_000
+/** How long a receipt waits for a sender that cannot be reached, in ms. */
+export const receiptTtlMs = 14 * 86_400_000
 /** How long mail waits for a session that is being opened before it takes another path. */
 export const mailDirectWaitMs = 2000
 /** How long connections are kept for further mail after the last receipt. */
@@ -102,8 +104,13 @@ export const mailExpiryCheckMs = 60_000
 export const mailExpiryPauseMs = 250
 export const mailExpiryTimeShare = 0.05
 
-/** Dead letters. If there are more, the oldest of the peer with the most is deleted. */
-export const deadLettersMax = 10_000
+/**
+ * Dead letters whose time to live had ended. If there are more, the oldest of the peer with the most
+ * is deleted.
+ */
+export const expiredLettersMax = 10_000
+/** The latest mails of which a late `ack` or `refuse` learns that they are dead letters. */
+export const mailFailuresMax = 10_000
 
 /** Inner nodes of a receipt's proof, which is the depth of the tree over the largest batch. */
 export const receiptProofHashesMax = 10

@@ -5,11 +5,14 @@
 //   flags  bits 0–1 priority, 2–4 the wanted receipt, 5 keyed
 //
 // The same bytes travel in sessions and, encrypted, through other agents.
+//
+// A lifetime of exactly one day means that the mail does not expire: up to 0.4.0, agents wrote it for
+// mail whose sender had set no time. A day that a sender sets is written as one millisecond less.
 
 import { ByteReader, equalBytes, err, ok, type Result, utf8Decode, utf8Encode } from '@myelin/base'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { isMessageTypeName } from '@myelin/wire'
-import { mailBatchMessagesMax, mailPayloadBytesMax } from './limits.ts'
+import { mailBatchMessagesMax, mailNeverMs, mailPayloadBytesMax } from './limits.ts'
 import {
   type Mail,
   type MailBatch,
@@ -28,6 +31,7 @@ export const mailEpochBytes = 8
 export const batchHeadBytes = 1 + 2 * agentBytes + mailEpochBytes + 8 * mailPriorities.length + 2
 const mailHeadBytes = 1 + 8 + mailIdBytes + 8 + 8 + 1 + 4
 const keyedFlag = 0x20
+const dayMs = 86_400_000
 
 /** Why a batch of mail could not be decoded. */
 export type MailFault =
@@ -104,7 +108,8 @@ export function putMail(bytes: Uint8Array, view: DataView, start: number, mail: 
   let at = putNumber(view, start + 1, sequence)
   bytes.set(id, at)
   at = putNumber(view, at + mailIdBytes, createdMs)
-  at = putNumber(view, at, expiresMs)
+  const isDay = Math.floor(expiresMs) - Math.floor(createdMs) === dayMs
+  at = putNumber(view, at, isDay ? expiresMs - 1 : expiresMs)
   bytes[at] = type.length
   bytes.set(type, at + 1)
   at += 1 + type.length
@@ -146,7 +151,7 @@ export function readMail(reader: ByteReader): Result<Mail, MailFault> {
   const sequence = reader.u53()
   const id = reader.take(mailIdBytes)
   const createdMs = reader.u53()
-  const expiresMs = reader.u53()
+  const expiresMs = decodeExpiry(createdMs, reader.u53())
   const name = reader.take(reader.u8())
   const length = reader.u32()
   if (reader.isValid && length > mailPayloadBytesMax) return err('mail_payload_oversize')
@@ -169,6 +174,12 @@ export function readMail(reader: ByteReader): Result<Mail, MailFault> {
     isKeyed: (flags & keyedFlag) !== 0,
     payload,
   })
+}
+
+function decodeExpiry(createdMs: number, writtenMs: number): number {
+  const lifetimeMs = writtenMs - createdMs
+  if (lifetimeMs === dayMs) return mailNeverMs
+  return lifetimeMs === dayMs - 1 ? writtenMs + 1 : writtenMs
 }
 
 /** Types repeat from mail to mail, so the last one is remembered. */

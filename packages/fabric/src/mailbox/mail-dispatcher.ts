@@ -83,7 +83,7 @@ export class MailDispatcher {
   readonly #attempts = new Map<number, number>()
   readonly #expiry: InboxExpiry
   /** The cursors of the latest mails that became dead letters. */
-  #failed = new RecentMap<number, true>(limits.deadLettersMax)
+  #failed = new RecentMap<number, true>(limits.mailFailuresMax)
   /** The instance that has taken over unfinished mails from this one. */
   #successor: MailDispatcher | undefined
   #watch: Timer | undefined

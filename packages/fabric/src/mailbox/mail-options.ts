@@ -17,11 +17,10 @@ export interface MailOptions {
    */
   readonly path?: PathWish | undefined
   readonly priority?: Priority | undefined
-  /** How long the mail is tried, in ms: a day by default, 30 days at most. */
+  /** After this time the mail expires, in ms: 30 days at most. By default it never does. */
   readonly ttlMs?: number | undefined
   /**
-   * How often sending may fail before the mail is given up. By default it is tried until it
-   * expires.
+   * How often sending may fail before the mail is given up. By default there is no limit.
    */
   readonly retries?: number | undefined
   /**
@@ -58,11 +57,11 @@ export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown 
 }
 
 export function requireOptions(
-  ttlMs: number,
+  ttlMs: number | undefined,
   retries: number | undefined,
   payload: Uint8Array,
 ): void {
-  const isTtl = Number.isFinite(ttlMs) && ttlMs > 0 && ttlMs <= limits.mailTtlMsMax
+  const isTtl = ttlMs === undefined || (ttlMs > 0 && ttlMs <= limits.mailTtlMsMax)
   const isRetries = retries === undefined || (Number.isSafeInteger(retries) && retries >= 0)
   const isPayload = payload.length <= limits.mailPayloadBytesMax
   if (isTtl && isRetries && isPayload) return

@@ -11,7 +11,7 @@ import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import { explainMail, nextPathsOf } from './explanation.ts'
 import { keepAnswerPath, keptAnswerPaths, ruledPath } from './hidden-paths.ts'
 import type { MailCounts, MailJudge } from './incoming.ts'
-import { answerPathsMax, mailTtlMs } from './limits.ts'
+import { answerPathsMax, mailNeverMs } from './limits.ts'
 import type { MailOptions } from './mail-options.ts'
 import { OwnMail } from './own-mail.ts'
 import { PathChoice, type PathExplanation } from './path-choice.ts'
@@ -247,21 +247,15 @@ export class Mailbox {
     const [letter] = this.deadLetters(number - 1, 1)
     if (letter?.number !== number) return false
     const { side, peer, mail } = letter
-    const path = this.#contents.dead.pathOf(number) ?? this.usualPath(peer)
+    const { dead, outgoing, incoming } = this.#contents
     if (side === 'out') {
-      if (path !== undefined) this.#paths.requireFit(peer, path, mail.payload.length)
-      this.#contents.outgoing.requireRecipient(peer)
-      this.#contents.outgoing.requireRoom(peer, mail.payload)
-    }
-    this.#contents.dead.take(number)
-    if (side === 'out') {
-      const { type, payload, priority } = mail
-      await this.#contents.outgoing.send(peer, type, payload, { receipt: 'none', priority, path })
+      const sending = outgoing.revive(letter, dead.pathOf(number) ?? this.usualPath(peer))
+      dead.take(number)
+      await sending
       return true
     }
-    const { clock, options } = this.#parts
-    const expiresMs = Math.max(mail.expiresMs, clock.wallMs() + (options?.ttlMs ?? mailTtlMs))
-    this.#contents.incoming.enter(peer, { ...mail, expiresMs, receipt: 'none' })
+    dead.take(number)
+    incoming.enter(peer, { ...mail, expiresMs: mailNeverMs, receipt: 'none' })
     await this.#parts.store.settled()
     this.#contents.mailDispatcher.pump()
     return true

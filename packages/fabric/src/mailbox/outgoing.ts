@@ -16,7 +16,7 @@ import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { MailTraces } from './mail-traces.ts'
 import type { PathChoice, PathWish } from './path-choice.ts'
-import type { Mail, MailStore } from './ports.ts'
+import type { DeadLetter, Mail, MailStore } from './ports.ts'
 import { type Receipt, reaches } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
 import { ReceiptWaits } from './receipt-waits.ts'
@@ -24,6 +24,7 @@ import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
 import { fingerprintOf, SentKeys } from './sent-keys.ts'
+import { unused } from './tally.ts'
 import { Withdrawal } from './withdrawal.ts'
 
 export interface OutgoingParts {
@@ -44,7 +45,7 @@ export interface OutgoingOptions {
   /** How many unconfirmed mails there may be for one agent, and how many bytes they may have. */
   readonly outboxMessagesMax?: number
   readonly outboxBytesMax?: number
-  /** How long a mail is tried unless its sender says otherwise, in ms. */
+  /** The time to live of mail that names none, in ms. With 0, the default, it does not expire. */
   readonly ttlMs?: number
 }
 
@@ -52,6 +53,8 @@ interface Draft {
   readonly type: string
   readonly payload: Uint8Array
   readonly options: MailOptions
+  /** True for a dead letter that is sent again. */
+  readonly isRevived?: boolean
   /** Called with the mail when it has its number, unless its idempotency key is known. */
   readonly posted?: ((mail: Mail) => void) | undefined
 }
@@ -76,7 +79,7 @@ export class OutgoingMail {
     this.#options = {
       outboxMessagesMax: limits.mailOutboxMessagesMax,
       outboxBytesMax: limits.mailOutboxBytesMax,
-      ttlMs: limits.mailTtlMs,
+      ttlMs: 0,
       ...parts.options,
     }
     this.#keys = new SentKeys(store, clock)
@@ -109,7 +112,7 @@ export class OutgoingMail {
       clock,
       carrier: this.#carrier,
       recipients: this.#recipients,
-      ttlMs: this.#options.ttlMs,
+      ttlMs: this.#options.ttlMs || undefined,
       giveUp,
     })
     store.watchSendable?.((to) => this.#carrier.pumpEarly(this.#recipients.get(to)))
@@ -170,7 +173,7 @@ export class OutgoingMail {
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
     this.#closing.signal.throwIfAborted()
     signal?.throwIfAborted()
-    this.requireRecipient(to)
+    this.#requireRecipient(to)
     const recipient = this.#recipients.take(to)
     const known = key === undefined ? undefined : this.#keys.get(to, keyedId(to, key))
     if (key !== undefined && known?.fingerprint && known.fingerprint !== fingerprintOf(draft))
@@ -192,6 +195,13 @@ export class OutgoingMail {
       ttlMs: known.expiresMs - clock.wallMs(),
     })
     return withDeadline(waiting, { clock, signal, what: 'the receipt' })
+  }
+
+  /** Posts a dead letter as a new mail. If that is refused, it throws before it returns. */
+  revive({ peer, mail }: DeadLetter, path: PathWish | undefined): Promise<unknown> {
+    const { type, payload, priority } = mail
+    const options = { receipt: 'none', priority, path } as const
+    return this.#send(peer, { type, payload, options, isRevived: true })
   }
 
   /** Sends a mail that the store has not written. It has to be written unless a session takes it. */
@@ -234,17 +244,23 @@ export class OutgoingMail {
     if (this.#parts.isRemoved?.(to) === true) return
     const recipient = this.#recipients.take(to)
     const lane = laneOf(recipient, 'high')
-    this.#post(recipient, lane, { type, payload, options: { receipt: 'none', path } })
+    this.#post(recipient, lane, {
+      type,
+      payload,
+      options: { receipt: 'none', path, ttlMs: limits.receiptTtlMs },
+    })
   }
 
-  #post(recipient: Recipient, lane: Lane, { type, payload, options, posted }: Draft): number {
+  #post(recipient: Recipient, lane: Lane, draft: Draft): number {
+    const { type, payload, options, posted } = draft
     const { store, clock } = this.#parts
-    const { ttlMs = this.#options.ttlMs, path, retries, idempotencyKey: key } = options
+    const { path, retries, idempotencyKey: key } = options
+    const ttlMs = options.ttlMs ?? (this.#options.ttlMs || undefined)
     requireOptions(ttlMs, retries, payload)
     const { agent: to } = recipient
     if (path !== undefined && path !== 'auto')
       this.#parts.paths.requireFit(to, path, payload.length)
-    this.requireRoom(to, payload, type)
+    this.#requireRoom(to, draft)
     const createdMs = clock.wallMs()
     const sequence = lane.next
     const mail: Mail = {
@@ -253,7 +269,7 @@ export class OutgoingMail {
       priority: lane.priority,
       sequence,
       createdMs,
-      expiresMs: createdMs + ttlMs,
+      expiresMs: ttlMs === undefined ? limits.mailNeverMs : createdMs + ttlMs,
       receipt: options.receipt ?? 'stored',
       isKeyed: key !== undefined,
       // The mail may be kept after `send` has settled. `slice` would not copy a Buffer.
@@ -291,21 +307,31 @@ export class OutgoingMail {
     return id
   }
 
-  requireRecipient(to: AgentId): void {
+  #requireRecipient(to: AgentId): void {
     if (this.#parts.isRemoved?.(to) !== true) return
     const message = `${to} was removed, and gets no mail; to let it in again, run: myelin trust add ${to}`
     throw new FabricError('FABRIC_FORBIDDEN', message)
   }
 
-  /** Receipts replace the notes that they are made of, so they need no further room in the store. */
-  requireRoom(to: AgentId, payload: Uint8Array, type?: string): void {
-    const shortage = type !== mailReceiptsTypeName && this.#parts.store.shortageOf?.(payload.length)
+  /**
+   * Receipts replace the notes that they are made of, so they need no further room in the store.
+   * Dead letters take room from new mail, but not from receipts or from each other.
+   */
+  #requireRoom(to: AgentId, { type, payload, isRevived }: Draft): void {
+    const isReceipts = type === mailReceiptsTypeName
+    const shortage = !isReceipts && this.#parts.store.shortageOf?.(payload.length)
     if (shortage) throw shortage
     const recipient = this.#recipients.take(to)
-    const [messages, { bytes }] = [waitingMails(recipient), recipient]
+    const dead = isRevived || isReceipts ? unused : this.#parts.dead.use.out.of(to)
+    const messages = waitingMails(recipient) + dead.messages
+    const bytes = recipient.bytes + dead.bytes
     const { outboxMessagesMax, outboxBytesMax } = this.#options
     if (messages < outboxMessagesMax && bytes + payload.length <= outboxBytesMax) return
-    const message = `${messages} mails with ${bytes} bytes wait for the peer; await earlier ones, or raise mailbox.outboxMessagesMax or mailbox.outboxBytesMax`
+    const fix =
+      dead.messages === 0
+        ? 'await earlier ones'
+        : `retry or delete the ${dead.messages} dead letters among them (myelin dead-letters)`
+    const message = `${messages} mails with ${bytes} bytes wait for the peer; ${fix}, or raise mailbox.outboxMessagesMax or mailbox.outboxBytesMax`
     throw new FabricError('FABRIC_OUTBOX_FULL', message, { kind: 'recoverable' })
   }
 

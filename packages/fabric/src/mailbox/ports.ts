@@ -40,7 +40,7 @@ export interface Mail {
   readonly sequence: number
   /** Unix time in milliseconds. */
   readonly createdMs: number
-  /** When the mail expires, as Unix time in ms. */
+  /** When the mail expires, as Unix time in ms; 8.64e15 if it has no time to live. */
   readonly expiresMs: number
   /** How far the mail has to come before its sender gets a receipt. */
   readonly receipt: WantedReceipt

@@ -52,7 +52,7 @@ export interface TakenMail<Payload = unknown> extends MessageEnds {
   readonly priority: Priority
   /** When the mail was created, by the sender's clock, as Unix time in ms. */
   readonly createdMs: number
-  /** When the mail expires, as Unix time in ms. */
+  /** When the mail expires, as Unix time in ms; 8.64e15 if it has no time to live. */
   readonly expiresMs: number
   /** How often the mail was delivered before without being acknowledged. */
   readonly attempts: number

@@ -15,7 +15,7 @@ interface WaitParts {
   readonly carrier: Pick<MailCarrier, 'attempt'>
   readonly recipients: Pick<RecipientTable, 'values'>
   /** For mail whose sender names none. */
-  readonly ttlMs: number
+  readonly ttlMs: number | undefined
   giveUp(lane: Lane, sequence: number, error: Error): void
 }
 
@@ -34,10 +34,10 @@ export class ReceiptWaits {
     lane: Lane,
     sequence: number,
     level: WantedReceipt,
-    { signal, ttlMs = this.#parts.ttlMs }: MailOptions,
+    { signal, ttlMs }: MailOptions,
   ): Promise<Receipt> {
-    const untilMs = this.#parts.clock.monotonicMs() + ttlMs
-    this.#watchTime(untilMs)
+    const untilMs = this.#parts.clock.monotonicMs() + (ttlMs ?? this.#parts.ttlMs ?? Infinity)
+    if (untilMs < Infinity) this.#watchTime(untilMs)
     const release = signal && this.#giveUpOn(signal, lane, sequence)
     return new Promise((resolve, reject) => {
       const waiter: Waiter = { level, untilMs, resolve, reject, release }

@@ -4,15 +4,15 @@
 
 import { type Clock, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { mailKeysMax, mailTtlMsMax } from './limits.ts'
+import { mailKeysMax } from './limits.ts'
 import type { Mail, MailStore } from './ports.ts'
 import { fingerprintOf } from './sent-keys.ts'
 
 export class SeenKeys {
   readonly #store: MailStore
   readonly #clock: Clock
-  /** When each mail was received, the oldest first. */
-  readonly #seen = new Map<string, number>()
+  /** The oldest first. */
+  readonly #seen = new Set<string>()
   readonly #fingerprints: Map<string, string>
 
   constructor(store: MailStore, clock: Clock) {
@@ -20,7 +20,7 @@ export class SeenKeys {
     this.#clock = clock
     this.#fingerprints = new Map(store.notes(contentKeyOf('')))
     const notes = [...store.notes('seen/')].map(([key, at]) => [key, Number(at)] as const)
-    for (const [key, at] of notes.sort(([, a], [, b]) => a - b)) this.#seen.set(key, at)
+    for (const [key] of notes.sort(([, a], [, b]) => a - b)) this.#seen.add(key)
   }
 
   /** Whether the mail was received before. */
@@ -39,7 +39,7 @@ export class SeenKeys {
   add(from: AgentId, mail: Mail): void {
     this.#forgetOld()
     const [key, at] = [keyOf(from, mail), this.#clock.wallMs()]
-    this.#seen.set(key, at)
+    this.#seen.add(key)
     this.#store.note(key, String(at))
     const fingerprint = fingerprintOf(mail)
     this.#fingerprints.set(contentKeyOf(key), fingerprint)
@@ -47,9 +47,8 @@ export class SeenKeys {
   }
 
   #forgetOld(): void {
-    const beforeMs = this.#clock.wallMs() - mailTtlMsMax
-    for (const [key, at] of this.#seen) {
-      if (at >= beforeMs && this.#seen.size < mailKeysMax) return
+    for (const key of this.#seen) {
+      if (this.#seen.size < mailKeysMax) return
       this.#seen.delete(key)
       this.#store.note(key, undefined)
       if (this.#fingerprints.delete(contentKeyOf(key)))

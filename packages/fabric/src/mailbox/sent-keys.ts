@@ -5,7 +5,7 @@
 import { base64Decode, base64Encode, type Clock, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
-import { mailKeysMax, mailTtlMsMax } from './limits.ts'
+import { mailKeysMax } from './limits.ts'
 import { type Mail, type MailStore, mailPriorities, type WantedReceipt } from './ports.ts'
 import { openReceipt, type Receipt, reaches } from './receipt.ts'
 import { mailDigest } from './receipts.ts'
@@ -123,9 +123,8 @@ export class SentKeys {
   }
 
   #forgetOld(): void {
-    const beforeMs = this.#clock.wallMs() - mailTtlMsMax
-    for (const [name, { at }] of this.#notes) {
-      if (at >= beforeMs && this.#notes.size < mailKeysMax) return
+    for (const name of this.#notes.keys()) {
+      if (this.#notes.size < mailKeysMax) return
       this.#notes.delete(name)
       this.#store.note(name, undefined)
     }

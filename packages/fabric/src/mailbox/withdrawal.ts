@@ -86,7 +86,7 @@ export class Withdrawal {
     forgetMail(lane, sequence)
     if (mail === undefined) return
     const { to: peer } = lane
-    this.#bury(peer, mail, error, path)
+    if (mail.type !== mailReceiptsTypeName) this.#bury(peer, mail, error, path)
     const recipient = this.#parts.recipients.take(peer)
     recipient.bytes -= mail.payload.length
     // If nothing after it has left, the recipient is not waiting for it.

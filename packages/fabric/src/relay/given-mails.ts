@@ -13,16 +13,16 @@ interface Given {
 }
 
 type Keeper = Pick<MailKeeper, 'name'>
-type GivenMail = Pick<Mail, 'id' | 'priority' | 'sequence'>
+type GivenMail = Pick<Mail, 'id' | 'priority' | 'sequence' | 'createdMs'>
 
 export class GivenMails {
   readonly #clock: Clock
-  readonly #keptMs: () => number
+  readonly #keptMs: (mail: GivenMail) => number
   /** By recipient and priority, and then by keeper and id. In both, the latest comes last. */
   readonly #lanes = new Map<string, Map<string, Given>>()
   #size = 0
 
-  constructor(clock: Clock, keptMs: () => number) {
+  constructor(clock: Clock, keptMs: (mail: GivenMail) => number) {
     this.#clock = clock
     this.#keptMs = keptMs
   }
@@ -43,7 +43,7 @@ export class GivenMails {
     const [name, key] = [`${to} ${mail.priority}`, keyOf(keeper, mail)]
     const lane = this.#lanes.get(name) ?? new Map<string, Given>()
     if (!lane.delete(key)) this.#size += 1
-    lane.set(key, { sequence: mail.sequence, untilMs: nowMs + this.#keptMs() })
+    lane.set(key, { sequence: mail.sequence, untilMs: nowMs + this.#keptMs(mail) })
     this.#lanes.delete(name)
     this.#lanes.set(name, lane)
   }

@@ -27,6 +27,8 @@ export const hedgedBytesMax = 4 * kib
  */
 export const givenMailsMax = 100_000
 export const givenMs = 6 * 3_600_000
+/** Older mail waits for this share of its age, because brokers and bundles keep each copy. */
+export const givenAgeShare = 0.25
 /** Peer records that are kept in order to encrypt mail for agents that are away. */
 export const recordsKeptMax = 10_000
 /** How often the record of one agent is searched for, in ms. */

@@ -3,7 +3,8 @@
 // brings it. It can neither read nor forge mail.
 //
 // Mail that it has confirmed as `stored` is durable. Parcels are handed over by priority and then
-// by arrival. Each is deleted when its recipient has it or when it has expired.
+// by arrival. Each is deleted when its recipient has it, or after the time that its sender has set.
+// A relay that is full also deletes old parcels for agents that it has ceased to serve.
 
 import { type Clock, describeError, hexEncode, type Logger, type Timer } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
@@ -11,6 +12,7 @@ import { type AgentId, agentIdOf, inspectSealedMail, type SealedMailHead } from 
 import type { Priority } from '@myelin/session'
 import { decodeEnvelope } from '@myelin/wire'
 import { Refusal } from '../errors.ts'
+import { mailTtlMsMax } from '../mailbox/limits.ts'
 import { type Mail, type MailStore, mailPriorities } from '../mailbox/ports.ts'
 import { type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'
 import { relayHandoverBytesMax, relayHandoverParcelsMax, relayRetryMs } from './limits.ts'
@@ -289,7 +291,8 @@ export class MailRelay {
     for (const { to, priority, messages } of this.#parts.store.outboxLanes()) {
       if (messages === 0) continue
       for (const mail of this.#lane(to, priority)) {
-        if (mail.expiresMs > nowMs) continue
+        const isAbandoned = mail.createdMs + mailTtlMsMax <= nowMs && !this.#parts.serves(to)
+        if (mail.expiresMs > nowMs && !isAbandoned) continue
         this.#forget(to, mail)
         this.counts.expired += 1
       }

@@ -15,13 +15,12 @@ import {
 import { mailTypeName } from '@myelin/wire'
 import { messageLimitOf } from '../connections/message-limit.ts'
 import { keeperPatienceMs, keeperSlowMs } from '../limits.ts'
-import { mailTtlMsMax } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import { isTooLargeForPath } from '../mailbox/path-faults.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
 import { entryOf, type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'
 import { GivenMails } from './given-mails.ts'
-import { givenMs, hedgedBytesMax } from './limits.ts'
+import { givenAgeShare, givenMs, hedgedBytesMax } from './limits.ts'
 import { closed, type MailKeeper, type MailKeepers, type Parcel } from './parcel.ts'
 
 /** The parts of a path through keepers. */
@@ -45,7 +44,11 @@ export interface SealedPathParts {
 /** Makes a path that sends mail through keepers. */
 export function sealedPath(parts: SealedPathParts): MailPath {
   const { name, keepers, clock, recordOf } = parts
-  const given = new GivenMails(clock, () => parts.receiptMs?.() ?? givenMs)
+  const given = new GivenMails(
+    clock,
+    ({ createdMs }) =>
+      parts.receiptMs?.() ?? Math.max(givenMs, (clock.wallMs() - createdMs) * givenAgeShare),
+  )
   const slow = new SlowKeepers(clock)
   return {
     name,
@@ -136,9 +139,7 @@ async function give(
   // and each encryption makes a new envelope.
   const id = random.fill(new Uint8Array(mailIdBytes))
   const createdMs = Math.floor(clock.wallMs())
-  // The clock may have gone back since the mail was written, and a recipient refuses a parcel that lives too long.
-  const lastMs = Math.max(...mails.map((mail) => mail.expiresMs))
-  const expiresMs = Math.min(lastMs, createdMs + mailTtlMsMax)
+  const expiresMs = Math.max(...mails.map((mail) => mail.expiresMs))
   const payload = encodeMailBatch(batch)
   const mail = { id, type: mailTypeName, payload, createdMs, expiresMs }
   const sealed = await sealMail(mail, { signer, record, random })

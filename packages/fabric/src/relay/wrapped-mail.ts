@@ -12,7 +12,6 @@ import {
   sealMail,
 } from '@myelin/identity'
 import { decodeEnvelope } from '@myelin/wire'
-import { mailTtlMsMax } from '../mailbox/limits.ts'
 import type { Parcel } from './parcel.ts'
 
 const wrappedType = 'mixed-mail'
@@ -45,8 +44,7 @@ export async function wrapMail(
   if (!inner.ok) return undefined
   // Exact times would show the clock of the sender.
   const createdMs = Math.floor(clock.wallMs() / hourMs) * hourMs
-  const endMs = Math.ceil(inner.value.expiresMs / hourMs) * hourMs
-  const expiresMs = Math.min(endMs, createdMs + mailTtlMsMax)
+  const expiresMs = Math.ceil(inner.value.expiresMs / hourMs) * hourMs
   const id = random.fill(new Uint8Array(idBytes))
   const mail = { id, type: wrappedType, payload, createdMs, expiresMs }
   const sealed = await sealMail(mail, { signer: anonymousSigner(), record, random })

@@ -2,7 +2,7 @@
 // publishes the newest in its peer record, replaces it every week, and deletes each key when the
 // last record with it has expired. So an attacker who steals an agent's keys cannot read older
 // mail. An agent that is switched off cannot delete keys. It signs no records either, and deletes
-// what has expired as soon as it starts.
+// what has expired meanwhile a day after it starts, because relays may hold mail for those keys.
 //
 // The keys are in a file of their own, encrypted with a key that is derived from the static key. So
 // they are as well protected as the passphrase makes that one. The file contains for each key:
@@ -38,7 +38,7 @@ import {
   readKeyDocument,
   writeKeyDocument,
 } from '../keys/key-document.ts'
-import { mailKeyPeriodMs, mailKeyRetentionMs, mailKeysMax } from '../limits.ts'
+import { mailKeyGraceMs, mailKeyPeriodMs, mailKeyRetentionMs, mailKeysMax } from '../limits.ts'
 import type { PeerRecord, RecordKey } from '../peer-record.ts'
 
 const formatName = 'myelin-mail-keys'
@@ -144,9 +144,12 @@ export class MailKeys implements Disposable {
     if (isFipsMode()) return false
     const [newest] = this.#keys
     const isDue = newest === undefined || nowMs >= newest.madeMs + mailKeyPeriodMs
+    // An agent that runs makes a key each week, so it was off from a week after its last one.
+    const last = this.#keys.find(({ madeMs }) => madeMs + mailKeyGraceMs <= nowMs)
+    const ranMs = Math.min(nowMs, (last?.madeMs ?? nowMs) + mailKeyPeriodMs)
     // Records use a key only for its week, however late it was replaced.
     const kept = this.#keys.filter(
-      ({ madeMs }) => nowMs < madeMs + mailKeyPeriodMs + mailKeyRetentionMs,
+      ({ madeMs }) => ranMs < madeMs + mailKeyPeriodMs + mailKeyRetentionMs,
     )
     if (!isDue && kept.length === this.#keys.length) return false
     const replaced = kept.map((key) => (key.replacedMs === 0 ? { ...key, replacedMs: nowMs } : key))

@@ -6,6 +6,9 @@
 //     typeLength(u8) · type · payloadLength(u32) · payload · zeros
 //   info = "myelin sealed mail v1" ‖ from(32) ‖ to(32)      ad = id(16) ‖ created(u64) ‖ version … mail key
 //
+// The longest lifetime, 30 days, means that the mail does not expire. Agents up to 0.4.0 refuse a
+// longer one, and keep such mail for those 30 days.
+//
 // Why it is secure: HPKE in base mode hides the content from everyone without the mail key (IND-CCA2,
 // as long as X25519 or ML-KEM-768 is secure). The signature covers the encrypted bytes and the
 // addresses, so they cannot be changed or forged. The sender is a part of `info`, so an attacker
@@ -31,7 +34,12 @@ import {
 import { hpkeOverheadBytes, openHpke, sealHpke } from '@myelin/crypto'
 import { type EnvelopeFault, envelopePayloadBytesMax, isMessageTypeName } from '@myelin/wire'
 import { publicKeyOf } from '../agent-id.ts'
-import { sealedMailEarlyMsMax, sealedMailLifetimeMsMax, sealedMailSkewMs } from '../limits.ts'
+import {
+  mailNeverMs,
+  sealedMailEarlyMsMax,
+  sealedMailLifetimeMsMax,
+  sealedMailSkewMs,
+} from '../limits.ts'
 import type { PeerRecord } from '../peer-record.ts'
 import { type MailKeys, mailKeyId, mailKeyIdBytes, mailKeyOf } from './mail-keys.ts'
 import { type EnvelopeSigner, openEnvelope, signEnvelope } from './signed-envelope.ts'
@@ -96,7 +104,7 @@ export interface SealMailOptions {
 }
 
 /**
- * Encrypts and signs mail. It expires at the latest with the recipient's record. Returns undefined
+ * Encrypts and signs mail. If it expires, then at the latest with the recipient's record. Returns undefined
  * if the record has no valid mail key. Throws `WIRE_ENVELOPE_FIELD` for a type, id or length that
  * an envelope cannot have, and the errors of the signer.
  */
@@ -106,7 +114,9 @@ export async function sealMail(
 ): Promise<Uint8Array | undefined> {
   const publicKey = mailKeyOf(record)
   if (publicKey === undefined) return undefined
-  const expiresMs = Math.min(mail.expiresMs, record.expiresMs)
+  const lastMs = mail.createdMs + sealedMailLifetimeMsMax
+  const expiresMs =
+    mail.expiresMs >= mailNeverMs ? lastMs : Math.min(mail.expiresMs, record.expiresMs, lastMs - 1)
   const prefix = new ByteWriter(prefixBytes)
     .u8(version)
     .u53(expiresMs)
@@ -174,11 +184,12 @@ function openParts(
   if (type !== sealedMailTypeName) return err('mail_not_sealed')
   const reader = new ByteReader(payload)
   if (reader.u8() !== version) return err('mail_version')
-  const expiresMs = reader.u53()
+  const writtenMs = reader.u53()
+  const expiresMs = writtenMs - createdMs === sealedMailLifetimeMsMax ? mailNeverMs : writtenMs
   if (!reader.isValid || payload.length < prefixBytes + hpkeOverheadBytes) return err('mail_seal')
   if (expiresMs <= nowMs) return err('mail_expired')
   if (createdMs > nowMs + earlyMsMax) return err('mail_not_yet_valid')
-  if (expiresMs - createdMs > sealedMailLifetimeMsMax) return err('mail_lifetime')
+  if (writtenMs - createdMs > sealedMailLifetimeMsMax) return err('mail_lifetime')
   const prefix = payload.subarray(0, prefixBytes)
   const head = { id, from, to, createdMs, expiresMs }
   return ok({ head, prefix, sealed: payload.subarray(prefixBytes) })

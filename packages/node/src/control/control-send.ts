@@ -95,7 +95,7 @@ export async function send(
 /** Without this hint, a timeout reads as if the mail had to be sent again. */
 function explainLateReceipt(error: unknown): never {
   if (error instanceof MyelinError && error.code === 'BASE_DEADLINE')
-    error.message += '; the mail is not withdrawn, and can arrive until it expires'
+    error.message += '; the mail is not withdrawn, and can still arrive'
   throw error
 }
 

@@ -8,7 +8,7 @@ import type { Parcel } from '../../letter.ts'
 import { firstLine } from '../../plain-text.ts'
 import type { LetterPlace, WrittenLetter } from '../storage/stored-letter.ts'
 import { noteLengthMax } from './letter-lines.ts'
-import { letterTtlMs, letterTypeName, messageFacts, progressTypeName } from './letter-messages.ts'
+import { letterTypeName, messageFacts, progressTypeName } from './letter-messages.ts'
 import type { PostParts } from './post-parts.ts'
 
 const againMs = 1000
@@ -27,7 +27,7 @@ export class LetterCarrier implements Disposable {
   /** Sends a letter for the owner to the owner's other machines. */
   copy(id: string, parcel: Parcel): void {
     const { agent, logger } = this.#parts
-    const options = { receipt: 'none', ttlMs: letterTtlMs, idempotencyKey: `letter ${id}` } as const
+    const options = { receipt: 'none', idempotencyKey: `letter ${id}` } as const
     for (const host of this.#ownMachines())
       void agent.send(host, letterTypeName, parcel, options).catch((error: unknown) => {
         logger.log('debug', 'letter-copy-lost', { letter: id, host, reason: describeError(error) })
@@ -44,7 +44,6 @@ export class LetterCarrier implements Disposable {
     const span = tracer.begin(`deliver ${address}`, { kind: 'client', parent: trace, attributes })
     const options = {
       receipt: 'stored',
-      ttlMs: letterTtlMs,
       idempotencyKey: `letter ${id}`,
     } as const
     const { signal } = this.#closing
@@ -97,7 +96,7 @@ export class LetterCarrier implements Disposable {
       if (host === agent.id) this.note(id, host, state)
       else {
         const idempotencyKey = `progress ${id} ${state}`
-        const options = { receipt: 'none', ttlMs: letterTtlMs, idempotencyKey } as const
+        const options = { receipt: 'none', idempotencyKey } as const
         void agent.send(host, progressTypeName, { id, state }, options).catch((error: unknown) => {
           const reason = describeError(error)
           logger.log('debug', 'letter-progress-lost', { letter: id, host, reason })

@@ -6,8 +6,6 @@ import { letterId, type Parcel } from '../../letter.ts'
 
 export const letterTypeName = 'assistant-letter'
 export const progressTypeName = 'assistant-progress'
-/** How long a letter waits for a machine that is switched off. */
-export const letterTtlMs = 30 * 86_400_000
 /** By the conventions of OpenTelemetry for messaging. */
 export const messageFacts = { 'messaging.system': 'myelin' }
 

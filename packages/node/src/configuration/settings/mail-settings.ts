@@ -23,8 +23,8 @@ export const mailboxSettings = group(
       form: pathForm,
     }),
     ttlMs: integer(
-      'How long the agent tries to deliver a mail.',
-      milliseconds(24 * hour, 1, 720 * hour),
+      'Time to live of sent mail that names none; with 0, such mail does not expire.',
+      milliseconds(0, 0, 720 * hour),
     ),
     prefer: choice('What matters most when a path for mail or a link for a bundle is chosen.', {
       choices: ['balanced', 'latency', 'energy', 'reliability', 'privacy'],
