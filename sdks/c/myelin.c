@@ -1006,9 +1006,6 @@ int myelin_operate(myelin *m, int operation, const char *peer, const char *type,
   parts p = {operation, 0, 0, peer, type, options, payload, size, 0};
   frame *f = NULL;
   if (operate(m, &p, NULL, &f) < 0) return -1;
-  char warning[512];
-  if (operation == MYELIN_MESSAGE && myelin_field(f->message.options, "warning", warning, sizeof warning) > 0)
-    fprintf(stderr, "myelin: %s\n", warning);
   if (answer != NULL) *answer = f->message;
   else free(f);
   return 0;

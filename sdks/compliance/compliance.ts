@@ -4,7 +4,6 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { setTimeout } from 'node:timers/promises'
-import { eventually } from '@myelin/testkit'
 import { type Language, type Step, sectionsOf } from './cases.ts'
 import type { Daemon } from './daemon.ts'
 import { Driver } from './driver.ts'
@@ -54,15 +53,12 @@ export function compliance({ language, needs, folder, build, driver }: Complianc
         }
       })
     }
-    await t.test('Other content under a used key is logged, or fails', async () => {
+    await t.test('Other content under a used key fails', async () => {
       await using program = openDriver()
       assert.equal(await program.run(place('connect {door} - -', scene.places)), 'ok')
-      assert.equal(await program.run('keyed peer order fail tea'), 'ok')
-      assert.equal(await program.run('keyed peer order fail tea'), 'ok')
-      assert.equal(await program.run('keyed peer order fail ale'), 'error FABRIC_KEY_REUSED')
-      assert.doesNotMatch(program.errors, /MAIL_KEY_REUSED/)
-      assert.equal(await program.run('keyed peer order warn ale'), 'ok')
-      await eventually(() => program.errors.includes('MAIL_KEY_REUSED'))
+      assert.equal(await program.run('keyed peer order stored tea'), 'ok')
+      assert.equal(await program.run('keyed peer order stored tea'), 'ok')
+      assert.equal(await program.run('keyed peer order stored ale'), 'error FABRIC_KEY_REUSED')
     })
     await t.test('A worker is lost if its program is killed, and not if that closes', async () => {
       assert.doesNotMatch(await reasonAfter('close', drivers), /lost/)

@@ -3,34 +3,20 @@ package myelin
 import (
 	"context"
 	"encoding/json"
-	"log/slog"
 )
 
 // Send sends a message to a peer, by its agent id or its name. Without options it may be lost; see
 // [AtLeastOnce] and [Agent.Mail].
 func (a *Agent) Send(ctx context.Context, peer, messageType string, payload []byte, options ...Option) error {
-	_, err := a.send(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
+	_, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
 	return err
-}
-
-// send logs the warning that the answer to a message may have.
-func (a *Agent) send(ctx context.Context, f *frame, options []Option) (*frame, error) {
-	answer, err := a.operate(ctx, f, options)
-	if err != nil || answer.options == "" {
-		return answer, err
-	}
-	var about struct{ Warning string }
-	if json.Unmarshal([]byte(answer.options), &about) == nil && about.Warning != "" {
-		slog.Warn(about.Warning)
-	}
-	return answer, nil
 }
 
 // Mail sends a message that waits on disk until the peer has it. The receipt says how far it has to
 // come before Mail returns: none, sent, stored, delivered or read.
 func (a *Agent) Mail(ctx context.Context, peer, messageType string, payload []byte, receipt string, options ...Option) (*Receipt, error) {
 	options = append([]Option{With("receipt", receipt)}, options...)
-	answer, err := a.send(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
+	answer, err := a.operate(ctx, &frame{op: opMessage, peer: peer, typ: messageType, payload: payload}, options)
 	if err != nil || len(answer.payload) == 0 {
 		return nil, err
 	}

@@ -74,25 +74,25 @@ test('mail waits for an agent that is away, is read later, and its receipt convi
   assert.deepEqual(await alice.run('dead-letters'), { code: 0, letters: [], count: 0 })
 })
 
-test('other content under a used key warns the command and an attached program, or fails', {
+test('other content under a used key fails the command and an attached program', {
   tags: ['slow'],
-}, async (t) => {
+}, async () => {
   const [carol, dave] = [home('carol'), home('dave')]
   await carol.run('init', '--name', 'carol')
   const { agent } = await dave.run('init', '--name', 'dave')
   await carol.run('trust', 'add', agent)
   const { running } = await carol.up()
   await using _running = running
-  const send = (text: string, ...flags: string[]) =>
-    runMyelin(['send', agent, 'data', text, '--receipt', 'none', '--key', 'order', ...flags], carol)
-  assert.doesNotMatch((await send('tea')).stderr, /MAIL_KEY_REUSED/)
-  const warned = await send('ale')
-  assert.deepEqual([warned.code, /MAIL_KEY_REUSED/.test(warned.stderr)], [0, true])
-  const failed = await send('ale', '--if-key-reused', 'fail')
+  const send = (text: string) =>
+    runMyelin(['send', agent, 'data', text, '--receipt', 'none', '--key', 'order'], carol)
+  assert.equal((await send('tea')).code, 0)
+  const failed = await send('ale')
   assert.deepEqual([failed.code === 0, /other content/.test(failed.stderr)], [false, true])
 
-  const warn = t.mock.method(process, 'emitWarning', () => {})
   await using attached = await attachAgent({ home: join(carol.cwd, '.myelin') })
-  await attached.mail.send(agent, 'json', 'rum', { receipt: 'none', idempotencyKey: 'order' })
-  assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
+  const sending = attached.mail.send(agent, 'json', 'rum', {
+    receipt: 'none',
+    idempotencyKey: 'order',
+  })
+  await assert.rejects(sending, { code: 'FABRIC_KEY_REUSED' })
 })

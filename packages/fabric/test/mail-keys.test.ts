@@ -91,25 +91,34 @@ test('a key that asked for read gives that receipt to every call', async () => {
     assert.equal((await send(level)).outcome, 'read')
 })
 
-test('other content under a known key is not sent, and causes a warning', async (t) => {
-  const warn = t.mock.method(process, 'emitWarning', () => {})
+test('other content under a known key is refused', async () => {
   const { world, alice, bob, send } = scene()
   await send('stored')
   const from = world.resident({}, alice.store, alice.keys)
-  await send('stored', { from })
-  assert.equal(warn.mock.callCount(), 0)
-  await send('stored', { from, text: 'ale' })
-  await send('stored', { from, type: 'json' })
-  assert.equal(warn.mock.callCount(), 2)
-  assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /MAIL_KEY_REUSED/)
+  assert.equal((await send('stored', { from })).outcome, 'stored')
+  assert.equal((await send('stored', { from, text: 'ale' })).outcome, 'FABRIC_KEY_REUSED')
+  assert.equal((await send('none', { from, type: 'json' })).outcome, 'FABRIC_KEY_REUSED')
   assert.equal(bob.mailbox.stats.accepted, 1)
 })
 
+for (const [receipt, outcome, deadLetters] of [
+  ['none', 'none', 1],
+  ['read', 'FABRIC_KEY_REUSED', 0],
+] as const)
+  test(`other content that only the recipient notices is not lost with the receipt ${receipt}`, async () => {
+    const { world, alice, bob, send } = scene()
+    await send('stored')
+    const from = world.resident({}, undefined, alice.keys)
+    world.way(from, bob)
+    assert.equal((await send(receipt, { from, text: 'ale' })).outcome, outcome)
+    assert.equal(from.mailbox.stats.deadLetters, deadLetters)
+  })
+
 for (const memory of ['the sender', 'only the recipient'] as const)
-  test(`other content under a key that ${memory} knows can be an error, also after a restart`, async () => {
+  test(`other content under a key that ${memory} knows is an error, also after a restart`, async () => {
     const world = new MailWorld()
     const send = async (from: Resident, to: Resident, byte: number) => {
-      const options = { idempotencyKey: 'order', ifKeyReused: 'fail' } as const
+      const options = { idempotencyKey: 'order' }
       const sending = from.mailbox.send(to.keys.agent, 'data', Uint8Array.of(byte), options)
       return await sending.then((receipt) => receipt?.level).catch((error) => error.code)
     }

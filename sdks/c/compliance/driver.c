@@ -247,7 +247,7 @@ static int run_operation(const char *name, char **w, text payload) {
   }
   if (strcmp(name, "keyed") == 0) {
     char keyed[160];
-    snprintf(keyed, sizeof keyed, "{\"receipt\":\"stored\",\"idempotencyKey\":\"%.40s\",\"ifKeyReused\":\"%.8s\"}", w[1], w[2]);
+    snprintf(keyed, sizeof keyed, "{\"receipt\":\"%.9s\",\"idempotencyKey\":\"%.40s\"}", w[2], w[1]);
     return myelin_operate(agent, MYELIN_MESSAGE, w[0], "note", keyed, payload.bytes, payload.size, NULL);
   }
   if (strcmp(name, "request") == 0) {

@@ -83,7 +83,7 @@ var commands = map[string]command{
 		return receipt.Level, err
 	}},
 	"keyed": {3, func(d *driver, ctx context.Context, w []string, text []byte) (string, error) {
-		_, err := d.Mail(ctx, w[0], "note", text, "stored", myelin.With("idempotencyKey", w[1]), myelin.With("ifKeyReused", w[2]))
+		_, err := d.Mail(ctx, w[0], "note", text, w[2], myelin.With("idempotencyKey", w[1]))
 		return "", err
 	}},
 	"request": {3, func(d *driver, ctx context.Context, w []string, text []byte) (string, error) {

@@ -116,7 +116,7 @@ public final class Driver {
                 return level == null ? "" : level.toString();
             }
             case "keyed" -> {
-                wait(agent.mail(words[0], "note", payload, "stored", Map.of("idempotencyKey", words[1], "ifKeyReused", words[2])));
+                wait(agent.mail(words[0], "note", payload, words[2], Map.of("idempotencyKey", words[1])));
                 return "";
             }
             case "request" -> {

@@ -55,8 +55,8 @@ class Driver:
         found = await self.agent.mail(peer, type, payload(text), receipt=receipt)
         return found and found["level"]
 
-    async def keyed(self, peer, key, how, text):
-        await self.agent.mail(peer, "note", payload(text), key=key, if_key_reused=how)
+    async def keyed(self, peer, key, receipt, text):
+        await self.agent.mail(peer, "note", payload(text), key=key, receipt=receipt)
 
     async def request(self, peer, type, ms, text):
         return tell(await self.agent.request(peer, type, payload(text), timeout=int(ms) / 1000 or None))

@@ -246,13 +246,7 @@ impl Agent {
         payload: &[u8],
     ) -> Result<Message, Error> {
         let frame = Frame::new(operation as u8, peer, kind, options, payload);
-        let answer = self.link.operate(frame, None).map(message)?;
-        if let Some(warning) = json::field(&answer.details, "warning") {
-            // Unlike `eprintln!`, this cannot panic.
-            let line = format!("myelin: {warning}\n");
-            let _ = std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes());
-        }
-        Ok(answer)
+        self.link.operate(frame, None).map(message)
     }
 
     /// Handles messages and requests of the type, one after the other, in a thread of its own. The result answers

@@ -67,12 +67,6 @@ export const send = defineCommand({
       value: 'KEY',
       describes: 'For mail: repeated mail with the same key is delivered once.',
     },
-    'if-key-reused': {
-      kind: 'text',
-      value: 'WHAT',
-      values: ['warn', 'fail'],
-      describes: 'If other content has used the --key: warn (default) or fail.',
-    },
     ...timeoutOption,
     ...customOption,
     ...agentOptions,
@@ -133,8 +127,7 @@ export const send = defineCommand({
         )
         throw error
       })
-    const { agent, name, bytes, receipt, isInInbox = false, warning } = sent
-    if (warning !== undefined) output.note(`warning: ${printable(warning)}`)
+    const { agent, name, bytes, receipt, isInInbox = false } = sent
     const document = {
       agent,
       name,
@@ -142,7 +135,6 @@ export const send = defineCommand({
       bytes,
       isInInbox,
       ...(receipt && { receipt }),
-      ...(warning && { warning }),
     }
     output.result(document, function* () {
       const done = receipt?.level ?? (mail === undefined ? 'sent' : 'kept')
@@ -181,15 +173,11 @@ interface MailFlags {
   readonly path: string | undefined
   readonly ttl: string | undefined
   readonly key: string | undefined
-  readonly 'if-key-reused': string | undefined
 }
 
 /** Returns undefined if the message is not mail. The daemon checks the values. */
 function mailOptions(flags: MailFlags): object | undefined {
   const { priority, path, ttl, key, receipt = path === 'mix' ? 'stored' : undefined } = flags
-  const ifKeyReused = flags['if-key-reused']
-  if (ifKeyReused !== undefined && key === undefined)
-    throw usageError('--if-key-reused is for mail with a key; add --key')
   if (receipt === undefined) {
     if (
       [priority, path === 'circuit' ? undefined : path, ttl, key].some(
@@ -208,6 +196,5 @@ function mailOptions(flags: MailFlags): object | undefined {
     ...(path && { path }),
     ...(ttlMs && { ttlMs }),
     ...(key && { idempotencyKey: key }),
-    ...(ifKeyReused && { ifKeyReused }),
   }
 }

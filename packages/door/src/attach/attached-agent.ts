@@ -53,7 +53,7 @@ export interface AttachOptions {
 
 export type AttachedHandler<Payload> = (message: HandlerInput<Payload>) => unknown
 export type Sending = SendOptions
-export type Mailing = Omit<MailSendOptions, 'delivery' | 'onWarning'>
+export type Mailing = Omit<MailSendOptions, 'delivery'>
 export type Asking = MessageOptions & PathOptions & RequestOptions
 export type Balancing = Omit<AnycastOptions, 'isFor'>
 export type Publishing = Omit<PublishOptions, 'isFor'>

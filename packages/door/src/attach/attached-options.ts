@@ -35,7 +35,6 @@ export const sendRules: OptionRules<Sending & Mailing> = {
   ttlMs: number,
   receipt: is.oneOf('none', 'sent', 'stored', 'delivered', 'read'),
   idempotencyKey: text,
-  ifKeyReused: is.oneOf('warn', 'fail'),
   retries: number,
   isRepeatable: flag,
   signal,

@@ -1,7 +1,6 @@
 // What an attached program sends: messages, mail, requests, streams and publications.
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
 import { encodePayload, openReceipt, type PublishOutcome, type Receipt } from '@myelin/fabric'
 import { doorTimeMs } from '@myelin/feature/attached'
 import { controlTimeoutMsMax } from '@myelin/feature/methods'
@@ -39,9 +38,7 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     const link = await attachment.reach(signal)
     if (signal !== undefined) link.requireExact()
     const sent = signal === undefined ? frame : { ...frame, flags: cancellableFlag }
-    const { options, payload } = await link.ask(sent, { signal })
-    if (options !== '') warnOf(options)
-    return payload
+    return (await link.ask(sent, { signal })).payload
   }
   const ask = async (to: string, type: string, value: unknown, options: Request) => {
     const { signal, timeoutMs } = options
@@ -137,11 +134,6 @@ function limitMs(timeMs: number | undefined): number | undefined {
 function optionsOf({ signal: _, ...options }: Abortable & { trace?: unknown }): string {
   const text = JSON.stringify(options)
   return text === '{}' ? '' : text
-}
-
-function warnOf(options: string): void {
-  const [, code, message] = /^(\w+): (.*)$/s.exec(JSON.parse(options).warning ?? '') ?? []
-  if (code !== undefined && message !== undefined) warnOnce(code, message)
 }
 
 function receiptOf(encoded: string): Receipt {

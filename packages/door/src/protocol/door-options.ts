@@ -53,9 +53,7 @@ export interface DoorOptions {
     readonly peers?: string[] | undefined
   }
   message: Pick<SendOptions, 'priority' | 'delivery' | 'ttlMs' | 'isRepeatable' | 'trace'> &
-    Partial<
-      Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'ifKeyReused' | 'retries'>
-    >
+    Partial<Pick<MailSendOptions, 'receipt' | 'path' | 'idempotencyKey' | 'retries'>>
   request: Pick<SendOptions, 'priority' | 'trace'> &
     PoolOptions &
     PathOptions &
@@ -134,7 +132,6 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
     receipt: optional(oneOf('none', 'sent', 'stored', 'delivered', 'read')),
     path: optional(oneOf('auto', ...mailPathNames)),
     idempotencyKey: optional(shortText),
-    ifKeyReused: optional(oneOf('warn', 'fail')),
     retries: optional(count),
     isRepeatable: option,
   },

@@ -55,16 +55,12 @@ async function sendMessage(
     await agent.send(frame.peer, frame, { ...options, signal } as SendOptions)
     return {}
   }
-  const warned: { options?: string } = {}
   const signed = await agent.mail(frame.peer, frame, {
     ...options,
     receipt,
     signal: cancelled,
-    onWarning: ({ code, message }) => {
-      warned.options = JSON.stringify({ warning: `${code}: ${message}` })
-    },
   } as MailSendOptions)
-  return signed === undefined ? warned : { ...warned, ...json(describeReceipt(signed)) }
+  return signed === undefined ? {} : json(describeReceipt(signed))
 }
 
 async function publishMessage(

@@ -25,16 +25,9 @@ export interface MailOptions {
   readonly retries?: number | undefined
   /**
    * All mails to one agent with the same key are one mail, no matter how often and from which
-   * process they are sent.
+   * process they are sent. Another type or payload under that key fails with `FABRIC_KEY_REUSED`.
    */
   readonly idempotencyKey?: string | undefined
-  /**
-   * What happens if the `idempotencyKey` was used for another type or payload, so that this content
-   * is not delivered: `warn` (default), or `fail` with `FABRIC_KEY_REUSED`.
-   */
-  readonly ifKeyReused?: 'warn' | 'fail' | undefined
-  /** Passes a warning on to a caller in another process. @internal */
-  readonly onWarning?: ((warning: { code: string; message: string }) => void) | undefined
   /** Gives up the mail when aborted. It may have been handled already. */
   readonly signal?: AbortSignal | undefined
   /** The `traceparent` of the span that leads to the mail. The default is the active span (docs/guides/traces.md). */
@@ -48,8 +41,6 @@ export const mailRules: OptionRules<MailOptions & { readonly delivery?: unknown 
   ttlMs: is.number,
   retries: is.number,
   idempotencyKey: is.text,
-  ifKeyReused: is.oneOf('warn', 'fail'),
-  onWarning: is.callback,
   signal: is.signal,
   trace: is.text,
   // Mail gives this guarantee whether it is asked for or not.

@@ -10,7 +10,7 @@ import { checkOptions, FabricError } from '../errors.ts'
 import { isSession, type MailRefusal } from './batch-choice.ts'
 import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
-import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
+import { isOfOtherContent, keyReused } from './key-reuse.ts'
 import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
@@ -23,7 +23,7 @@ import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
 import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
-import { fingerprintOf, SentKeys } from './sent-keys.ts'
+import { fingerprintOf, SentKeys, type SentMail } from './sent-keys.ts'
 import { unused } from './tally.ts'
 import { Withdrawal } from './withdrawal.ts'
 
@@ -154,21 +154,14 @@ export class OutgoingMail {
   ): Promise<Receipt | undefined> {
     // There is no `async` here, so the only promise of a mail is that of its receipt.
     try {
-      const sending = this.#send(to, { type, payload, options, posted })
-      const { idempotencyKey: key } = options
-      if (key === undefined) return sending
-      return sending.then((receipt) => {
-        if (receipt !== undefined && isOfOtherContent(receipt))
-          reportKeyReuse({ id: keyedId(to, key), type }, options)
-        return receipt
-      })
+      return this.#send(to, { type, payload, options, posted })
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
   #send(to: AgentId, draft: Draft): Promise<Receipt | undefined> {
-    const { type, options } = draft
+    const { options } = draft
     checkOptions('mail.send', options, mailRules)
     const { receipt = 'stored', priority = 'normal', idempotencyKey: key, signal } = options
     this.#closing.signal.throwIfAborted()
@@ -176,8 +169,8 @@ export class OutgoingMail {
     this.#requireRecipient(to)
     const recipient = this.#recipients.take(to)
     const known = key === undefined ? undefined : this.#keys.get(to, keyedId(to, key))
-    if (key !== undefined && known?.fingerprint && known.fingerprint !== fingerprintOf(draft))
-      reportKeyReuse({ id: keyedId(to, key), type }, options)
+    if (key !== undefined && known !== undefined && isForOtherContent(known, draft))
+      throw keyReused(keyedId(to, key))
     if (known?.receipt?.level === 'failed') throw failure(known.receipt.reason)
     if (known?.receipt !== undefined && reaches(known.receipt.level, receipt))
       return Promise.resolve(known.receipt)
@@ -367,6 +360,11 @@ export class OutgoingMail {
 }
 
 const idsDrawn = 256
+
+function isForOtherContent({ fingerprint, receipt }: SentMail, draft: Draft): boolean {
+  if (receipt !== undefined && isOfOtherContent(receipt)) return true
+  return fingerprint !== undefined && fingerprint !== fingerprintOf(draft)
+}
 
 /** The id is the same in every process, and reveals nothing without the key. */
 function keyedId(to: AgentId, key: string): Uint8Array {

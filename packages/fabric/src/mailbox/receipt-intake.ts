@@ -5,7 +5,7 @@ import { type Clock, equalBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
 import type { DeadLetters } from './dead-letters.ts'
-import { isOfOtherContent, reportKeyReuse } from './key-reuse.ts'
+import { isOfOtherContent, keyReused } from './key-reuse.ts'
 import type { MailStore } from './ports.ts'
 import { reaches, receiptAt } from './receipt.ts'
 import {
@@ -72,8 +72,7 @@ export class ReceiptIntake {
         isRoom = false
         continue
       }
-      // A caller that still waits reports it itself.
-      if (isOfOtherContent(entry) && !lane.waiters.has(entry.sequence)) reportKeyReuse(entry, {})
+      if (isRecipient && isOfOtherContent(entry)) this.#refuseReused(lane, entry)
       if (isRecipient) confirmed[recipient.lanes.indexOf(lane)]?.push(entry.sequence)
       if (isKeyed) this.#parts.keys.answered(batch.to, entry.id, receiptAt(batch, index))
       this.#tell(lane, batch, index)
@@ -97,6 +96,12 @@ export class ReceiptIntake {
   settleAll({ lanes }: Recipient, reason: unknown): void {
     for (const lane of lanes)
       for (const [sequence] of [...lane.waiters]) this.settle(lane, sequence, reason)
+  }
+
+  /** If no caller waits any more, only a dead letter shows that the mail was not delivered. */
+  #refuseReused(lane: Lane, { id, sequence }: ReceiptEntry): void {
+    if (lane.waiters.has(sequence)) this.settle(lane, sequence, keyReused(id))
+    else this.#bury(lane, sequence, keyReused(id).message)
   }
 
   #tell(lane: Lane, batch: ReceiptBatch, index: number): void {
@@ -136,7 +141,7 @@ export class ReceiptIntake {
     for (const sequence of sequences) if (!lane.waiters.has(sequence)) forgetMail(lane, sequence)
   }
 
-  #bury(lane: Lane, sequence: number, reason: ReceiptReason): void {
+  #bury(lane: Lane, sequence: number, reason: string): void {
     const { store, dead, clock } = this.#parts
     const [mail] = store.outgoing(lane, sequence, { messagesMax: 1, bytesMax: 0 })
     if (mail?.sequence !== sequence || mail.type === '') return

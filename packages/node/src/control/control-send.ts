@@ -39,17 +39,14 @@ export async function send(
   // Mixes carry only mail.
   const receipt = wanted ?? (path === 'mix' ? 'stored' : undefined)
   if (receipt !== undefined) {
-    const { priority, ttlMs, idempotencyKey, ifKeyReused } = message
+    const { priority, ttlMs, idempotencyKey } = message
     const name = knownName(agent, target)
-    let sent: ControlMethods['send']['result'] = {
+    const sent: ControlMethods['send']['result'] = {
       agent: target,
       name,
       bytes: payload.bytes.length,
     }
-    const onWarning = (warning: { code: string; message: string }): void => {
-      sent = { ...sent, warning: `${warning.code}: ${warning.message}` }
-    }
-    const options = { receipt, priority, path, ttlMs, idempotencyKey, ifKeyReused, onWarning }
+    const options = { receipt, priority, path, ttlMs, idempotencyKey }
     const limit = { timeoutMs: timeoutMs ?? ttlMs, progress, what: `the receipt of ${target}` }
     // A caller that stops waiting has still sent the mail.
     const answer = await within(parts, limit, () =>

@@ -280,7 +280,6 @@ export const ownMethods = {
       path: optional(oneOf('auto', ...mailPathNames)),
       ttlMs: optional(milliseconds(mailTtlMsMax)),
       idempotencyKey: someText,
-      ifKeyReused: optional(oneOf('warn', 'fail')),
     },
     result: objectOf<{
       readonly agent: AgentId
@@ -288,7 +287,6 @@ export const ownMethods = {
       readonly bytes: number
       readonly receipt?: ControlReceipt
       readonly isInInbox?: boolean
-      readonly warning?: string
     }>(),
   },
   publish: {

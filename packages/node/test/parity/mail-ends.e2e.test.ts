@@ -66,7 +66,7 @@ bothWays(
 bothWays(
   'other content under a used key fails if the caller asks for that',
   async ({ agent, peer }) => {
-    const options = { idempotencyKey: 'order', ifKeyReused: 'fail' } as const
+    const options = { idempotencyKey: 'order' } as const
     const codes: string[] = []
     for (const text of ['tea', 'tea', 'ale'])
       codes.push(await codeOf(() => agent.mail.send(peer.id, 'json', text, options)))

@@ -2,7 +2,6 @@ package myelin;
 
 import java.io.IOException;
 import java.nio.channels.Channels;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.logging.Logger;
 
 /**
  * An agent that identifies itself, finds others and talks to them, encrypted from end to end. The work is done
@@ -97,7 +95,7 @@ public final class Agent implements AutoCloseable {
     }
 
     public CompletableFuture<Void> send(String peer, String type, byte[] payload, Map<String, Object> options) {
-        return operate(Frame.of(Frame.MESSAGE, peer, type, options, payload)).thenApply(Agent::warned).thenApply(answer -> null);
+        return operate(Frame.of(Frame.MESSAGE, peer, type, options, payload)).thenApply(answer -> null);
     }
 
     /**
@@ -108,17 +106,10 @@ public final class Agent implements AutoCloseable {
         return mail(peer, type, payload, receipt, Map.of());
     }
 
-    /** The same with options, such as idempotencyKey and ifKeyReused. */
+    /** The same with options, such as idempotencyKey and ttlMs. */
     public CompletableFuture<Map<String, Object>> mail(String peer, String type, byte[] payload, String receipt, Map<String, Object> options) {
         Frame frame = Frame.of(Frame.MESSAGE, peer, type, Json.with(options, "receipt", receipt), payload);
-        return operate(frame).thenApply(Agent::warned).thenApply(Frame::result);
-    }
-
-    /** Logs the warning that the answer to a message may have. */
-    private static Frame warned(Frame answer) {
-        if (!answer.options().isEmpty() && Json.read(answer.options().getBytes(StandardCharsets.UTF_8)) instanceof Map<?, ?> about && about.get("warning") instanceof String text)
-            Logger.getLogger("myelin").warning(text);
-        return answer;
+        return operate(frame).thenApply(Frame::result);
     }
 
     /** Asks a peer. */

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import logging
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Any, Protocol
@@ -240,8 +239,6 @@ class Link(Connection):
     ) -> None:
         self.watchdog.silent_ticks = 0
         if op == f.ANSWER:
-            if options and (warning := json.loads(options).get("warning")):
-                logging.getLogger("myelin").warning("%s", warning)
             call = self._calls.pop(id, None)
             if call is not None and not call.done():
                 call.set_result((peer, type, payload))

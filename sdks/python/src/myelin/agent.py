@@ -312,19 +312,17 @@ class Agent:
         priority: Priority | None = None,
         ttl: float | None = None,
         key: str | None = None,
-        if_key_reused: Literal["warn", "fail"] | None = None,
         path: str | None = None,
     ) -> MailReceipt | None:
         """Sends mail, which is kept on disk until its recipient has it. Returns the signed receipt.
 
         :param receipt: how far the mail has to come before this returns.
-        :param key: mail with the same key is delivered once.
-        :param if_key_reused: whether other content under a used key is logged (default), or raises.
+        :param ttl: after how many seconds the mail expires. By default it never does.
+        :param key: mail with the same key is delivered once; other content raises ``FABRIC_KEY_REUSED``.
         :param path: the one path that the mail takes and waits for, such as ``direct`` or ``mix``.
         """
         type, value = outgoing(type, value)
         options = given(priority=priority, ttlMs=_ms(ttl), receipt=receipt, idempotencyKey=key, path=path)
-        options |= given(ifKeyReused=if_key_reused)
         _, (_, _, payload) = await self.link.call(f.MESSAGE, to, type, options, payloads.encode(type, value))
         return json.loads(bytes(payload)) if payload else None
 

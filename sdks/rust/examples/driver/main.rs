@@ -204,10 +204,8 @@ impl Driver {
                 return Ok(field(&receipt, "level").unwrap_or_default());
             }
             "keyed" => {
-                let (key, how) = (three[1], three[2]);
-                let options = format!(
-                    r#"{{"receipt":"stored","idempotencyKey":"{key}","ifKeyReused":"{how}"}}"#
-                );
+                let (key, receipt) = (three[1], three[2]);
+                let options = format!(r#"{{"receipt":"{receipt}","idempotencyKey":"{key}"}}"#);
                 let text = payload(three[3]);
                 agent.operate(Operation::Message, three[0], "note", &options, &text)?;
             }
