@@ -96,3 +96,20 @@ test('other content under a used key fails the command and an attached program',
   })
   await assert.rejects(sending, { code: 'FABRIC_KEY_REUSED' })
 })
+
+test('mail for an agent that never comes is cancelled, and all dead letters end at once', {
+  tags: ['slow'],
+}, async () => {
+  const [erin, frank] = [home('erin'), home('frank')]
+  await erin.run('init', '--name', 'erin')
+  const { agent } = await frank.run('init', '--name', 'frank')
+  await erin.run('trust', 'add', agent)
+  for (const text of ['tea', 'ale'])
+    await erin.run('send', agent, 'data', text, '--receipt', 'none')
+  for (const end of ['--retry', '--remove']) {
+    assert.equal((await erin.run('outbox', '--cancel', agent)).count, 2)
+    assert.equal((await erin.run('dead-letters', end, 'all')).count, 2)
+    assert.equal((await erin.run('dead-letters')).count, 0)
+  }
+  assert.deepEqual((await erin.run('outbox')).recipients, [])
+})

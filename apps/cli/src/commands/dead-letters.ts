@@ -17,16 +17,28 @@ export const deadLetters = defineCommand({
   name: 'dead-letters',
   summary: 'List mail that did not arrive or was not handled, and why.',
   options: {
-    retry: { kind: 'text', value: 'NUMBER', describes: 'Try the mail with this number again.' },
-    remove: { kind: 'text', value: 'NUMBER', describes: 'Delete the mail with this number.' },
+    retry: {
+      kind: 'text',
+      value: 'NUMBER',
+      describes: 'Try the mail with this number again, or all.',
+    },
+    remove: {
+      kind: 'text',
+      value: 'NUMBER',
+      describes: 'Delete the mail with this number, or all.',
+    },
     after: { kind: 'text', value: 'NUMBER', describes: 'Only mail with a higher number.' },
     limit: { kind: 'text', value: 'NUMBER', describes: 'Show at most this many (default 100).' },
     ...agentOptions,
   },
-  examples: ['myelin dead-letters', 'myelin dead-letters --retry 7'],
+  examples: [
+    'myelin dead-letters',
+    'myelin dead-letters --retry 7',
+    'myelin dead-letters --retry all',
+  ],
   run: async ({ options, environment, output, signal }) => {
-    const retry = numberOption('retry', options.retry, { min: 1, max: numberMax })
-    const remove = numberOption('remove', options.remove, { min: 1, max: numberMax })
+    const retry = numberOrAll('retry', options.retry)
+    const remove = numberOrAll('remove', options.remove)
     const after = numberOption('after', options.after, { min: 0, max: numberMax }) ?? 0
     const limit = numberOption('limit', options.limit, { min: 1, max: 1000 }) ?? 100
     if (retry !== undefined && remove !== undefined)
@@ -34,8 +46,22 @@ export const deadLetters = defineCommand({
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
     const number = retry ?? remove
+    const isRevived = retry !== undefined
+    if (number === 'all') {
+      // Mail that fails again gets a new number, so the list is made first.
+      const numbers: number[] = []
+      for (let count = -1; count < numbers.length; ) {
+        count = numbers.length
+        const page = await control.call('dead-letters', { after: numbers.at(-1) ?? after }, signal)
+        for (const letter of page.letters) numbers.push(letter.number)
+      }
+      for (const one of numbers)
+        await control.call('dead-letter-end', { number: one, isRevived }, signal)
+      const count = numbers.length
+      output.result({ count }, () => [`${isRevived ? 'tried again' : 'deleted'}: ${count}`])
+      return 0
+    }
     if (number !== undefined) {
-      const isRevived = retry !== undefined
       const { isFound } = await control.call('dead-letter-end', { number, isRevived }, signal)
       const done = isRevived ? 'will be tried again' : 'is deleted'
       output.result({ number, isFound }, () => [
@@ -68,3 +94,7 @@ export const deadLetters = defineCommand({
     return 0
   },
 })
+
+function numberOrAll(name: string, text: string | undefined): number | 'all' | undefined {
+  return text === 'all' ? text : numberOption(name, text, { min: 1, max: numberMax })
+}

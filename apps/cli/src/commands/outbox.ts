@@ -10,11 +10,23 @@ export const outbox = defineCommand({
   details: [
     'While "myelin up" runs, mail leaves as soon as its recipient can be reached. Signed receipts for other agents are also mail.',
   ],
-  options: agentOptions,
-  examples: ['myelin outbox', 'myelin outbox --json'],
+  options: {
+    cancel: {
+      kind: 'text',
+      value: 'AGENT',
+      describes: 'Make dead letters of all mail that waits for this agent.',
+    },
+    ...agentOptions,
+  },
+  examples: ['myelin outbox', 'myelin outbox --json', 'myelin outbox --cancel bob'],
   run: async ({ options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
     await using control = await openAgentControl(settings)
+    if (options.cancel !== undefined) {
+      const { count } = await control.call('outbox-cancel', { to: options.cancel }, signal)
+      output.result({ count }, () => [`cancelled: ${count}; see: myelin dead-letters`])
+      return 0
+    }
     const { recipients } = await control.call('outbox', {}, signal)
     output.result({ recipients }, function* () {
       if (recipients.length === 0) {

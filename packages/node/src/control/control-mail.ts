@@ -3,6 +3,7 @@
 import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/base'
 import { listedMailsMax } from '@myelin/door'
 import type { InboxMail } from '@myelin/fabric'
+import { NodeError } from '@myelin/feature'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlMail } from './control-results.ts'
@@ -19,7 +20,13 @@ interface MailCallParts {
 
 type MailMethods = Pick<
   OwnMethods,
-  'inbox' | 'inbox-ack' | 'outbox' | 'dead-letters' | 'dead-letter-end' | 'explain'
+  | 'inbox'
+  | 'inbox-ack'
+  | 'outbox'
+  | 'outbox-cancel'
+  | 'dead-letters'
+  | 'dead-letter-end'
+  | 'explain'
 >
 
 type MailCalls = {
@@ -45,6 +52,10 @@ export const mailCalls: MailCalls = {
       reason: agent.mail.box.explain(to).reason,
     })),
   }),
+  'outbox-cancel': async ({ to }, { agent }) => {
+    const reason = new NodeError('NODE_PEER', 'the mail was cancelled', { kind: 'usage' })
+    return { count: await agent.mail.box.giveUp(targetOf(agent, to), reason) }
+  },
   'dead-letters': ({ after = 0, limit = listedMailsMax }, { agent }) => {
     const letters = agent.mail.box.deadLetters(after, Math.min(limit, listedMailsMax))
     const shown = letters.map(({ mail, ...letter }) => ({

@@ -223,6 +223,11 @@ export const ownMethods = {
   health: doorMethods.health,
   'dead-letters': doorMethods['dead-letters'],
   'dead-letter-end': doorMethods['dead-letter-end'],
+  'outbox-cancel': {
+    describes: 'Makes dead letters of all mail that a recipient has not confirmed.',
+    params: { to: shortText },
+    result: objectOf<{ readonly count: number }>(),
+  },
   nat: {
     describes: 'Describes the NAT in front of the agent, if it traverses one.',
     params: {},
