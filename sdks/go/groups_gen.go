@@ -343,7 +343,7 @@ type GroupGap struct {
 	To    string `json:"to"`
 	ID    string `json:"id,omitempty"`
 	Epoch *int64 `json:"epoch,omitempty"`
-	// It is one of discarded, refused, unconfirmed, unread, unreadable, missing, abandoned.
+	// It is one of discarded, refused, unconfirmed, unread, unreadable, missing.
 	Reason string `json:"reason"`
 	AtMs   int64  `json:"atMs"`
 }

@@ -257,12 +257,12 @@ export class Group {
   }
 
   /**
-   * Reads the messages with one loop at a time. Each is deleted when you ask for the next one or leave the
-   * loop, also by an exception. Use `inbox` if such a message has to come again.
+   * Reads the messages with one loop at a time. Each is acknowledged when you ask for the next one, and
+   * comes again if you leave the loop before.
    */
   messages(
     options: { readonly signal?: AbortSignal } = {},
-  ): AsyncGenerator<GroupMessage, void, void> {
+  ): AsyncGenerator<TakenGroupMessage, void, void> {
     checkOptions('group.messages', options, signalRules)
     const recovers = this.#parts.store.watchRecovery !== undefined
     return messageLoop(() => this.#inbox.soleReader(), options.signal, recovers)
@@ -413,7 +413,7 @@ export class Group {
   }
 
   #inboxParts(): InboxParts {
-    const { clock, drain, store, self } = this.#parts
+    const { clock, drain, store } = this.#parts
     return {
       clock,
       drain,
@@ -427,8 +427,6 @@ export class Group {
           await store.write(changes)
         }),
       readerChanged: () => this.#generations.gather(),
-      abandoned: ({ from, id }) =>
-        this.#membership.delivery.gaps.addAbandoned({ from, to: self.agent, id }),
     }
   }
 

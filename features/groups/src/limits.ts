@@ -155,5 +155,5 @@ assert(lineageLengthMax * (18 + rankBytesMax) <= lineageBytesMax, 'a lineage mus
 assert(2 * historyBytesMax < frameBytesMax, 'a proof must leave room for the tree in a frame')
 /** Dead letters of a group. Beyond that, the oldest is deleted. */
 export const deadLettersMax = 256
-/** Gaps with the reason `abandoned` that are listed, so that they push out no others. */
-export const abandonedGapsMax = 16
+/** The pause before a message comes again that a handler has failed, in ms. It doubles each time. */
+export const failedPauseMs = 200

@@ -69,7 +69,8 @@ test('a stolen store opens nothing that was read before, and nothing after new k
   const group = thief.get(id)
   const opened: string[] = []
   while ((group?.unread ?? 0) > 0)
-    for await (const { payload } of group?.messages() ?? []) {
+    for await (const { payload, ack } of group?.messages() ?? []) {
+      await ack()
       opened.push(new TextDecoder().decode(payload))
       break
     }

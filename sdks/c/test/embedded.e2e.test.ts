@@ -185,7 +185,8 @@ test('groups and vaults are shared with Node.js, and outlast a crash', options, 
   })
   assert.equal(Buffer.from(message.payload, 'base64url').toString(), 'while you were off')
   await call('group-send', { group: 'team', type: 'data', payload: 'AQID' })
-  for await (const { payload } of team.messages()) {
+  for await (const { payload, ack } of team.messages()) {
+    await ack()
     assert.deepEqual([...payload], [1, 2, 3])
     break
   }

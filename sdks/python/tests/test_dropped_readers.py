@@ -33,13 +33,14 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
             mails = [await inbox.next(timeout=10) for _ in numbers]
             self.assertCountEqual([mail and mail.value for mail in mails], numbers)
             self.assertIsNone(await inbox.next(timeout=0.2))
+            for mail in mails:
+                await mail.ack()
 
     async def test_mail_returns_when_an_exception_ends_the_loop(self):
         await self.send("raised", [0])
         with contextlib.suppress(ValueError):
             async for _ in await self.bob.inbox("raised"):
                 raise ValueError
-        del _  # A variable would keep the mail from other readers.
         await self.send("raised", [1])
         await self.assert_unread("raised", [0, 1])
 
@@ -47,7 +48,6 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         await self.send("blocking", [0, 1])
         for _ in self.blocking_bob.inbox("blocking"):
             break
-        del _  # A variable would keep the mail from other readers.
         await self.assert_unread("blocking", [0, 1])
 
     async def test_a_mail_stays_with_its_worker_until_that_releases_or_drops_it(self):
@@ -102,13 +102,17 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         await mail.ack()
         await self.assert_unread("kept", [1, 2])
 
-    async def test_a_reader_in_a_variable_goes_on_after_a_break(self):
+    async def test_only_a_loop_that_goes_on_acknowledges(self):
         await self.send("resumed", [0, 1])
         inbox = await self.bob.inbox("resumed")
-        async for _ in inbox:
-            break
+        with contextlib.suppress(ValueError):
+            async for _ in inbox:
+                raise ValueError
         gc.collect()
-        self.assertEqual((await inbox.next(timeout=10)).value, 1)
+        self.assertCountEqual([(await inbox.next(timeout=10)).value for _ in range(2)], [0, 1])
+        self.assertIsNone(await inbox.next(timeout=0.2))
+        await inbox.aclose()
+        await self.assert_unread("resumed", [0, 1])
 
     async def test_a_waiting_task_without_a_reference_goes_on_reading(self):
         arrived = asyncio.Queue()

@@ -56,7 +56,9 @@ class Readers(unittest.TestCase):
         ids = [ours.send("note", text) for text in ("first", "second")]
         for id in ids:
             with theirs.messages() as reader:
-                self.assertEqual(reader.next(10).id, id)
+                message = reader.next(10)
+                self.assertEqual(message.id, id)
+                message.ack()
 
     def test_a_publication_comes_again_and_then_is_a_dead_letter(self):
         self.ann.topics.retain("orders/*")

@@ -1,7 +1,7 @@
 // The latest messages from or to this member that were not delivered.
 
 import type { AgentId } from '@myelin/identity'
-import { abandonedGapsMax, gapsMax, unconfirmedMax } from '../limits.ts'
+import { gapsMax, unconfirmedMax } from '../limits.ts'
 import type { GroupParts } from '../ports.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
 
@@ -12,21 +12,13 @@ export interface GroupGap {
   /** What `send` returned. An `unreadable` message has the number of its `epoch` instead. */
   readonly id?: string
   readonly epoch?: number
-  readonly reason:
-    | 'abandoned'
-    | 'discarded'
-    | 'missing'
-    | 'refused'
-    | 'unconfirmed'
-    | 'unread'
-    | 'unreadable'
+  readonly reason: 'discarded' | 'missing' | 'refused' | 'unconfirmed' | 'unread' | 'unreadable'
   /** When this agent learned of it, in Unix ms. */
   readonly atMs: number
 }
 
-/** Gaps that a program or any member can cause at will must not push out the others. */
+/** Gaps that any member can cause at will must not push out the others. */
 const quotas: Partial<Record<GroupGap['reason'], number>> = {
-  abandoned: abandonedGapsMax,
   missing: gapsMax / 2,
 }
 
@@ -50,7 +42,9 @@ export class Gaps {
     this.#group = id
     this.#records = records
     this.#tell = tell
-    const read = () => documentOf<GroupGap[]>(loaded, 'gaps')?.filter(({ atMs }) => atMs >= 0)
+    // 0.4.0 has stored a gap `abandoned` for each loop that was left.
+    const isGap = ({ atMs, reason }: GroupGap) => atMs >= 0 && String(reason) !== 'abandoned'
+    const read = () => documentOf<GroupGap[]>(loaded, 'gaps')?.filter(isGap)
     this.#all = records.decoded(loaded, 'gaps', read) ?? []
     this.#written = this.#all
   }
@@ -70,11 +64,6 @@ export class Gaps {
     if (!this.has(from, id)) return
     this.#reported.delete(`${id}-${from}`)
     this.#all = this.#all.filter((gap) => gap.id !== id || gap.from !== from)
-  }
-
-  /** Every `break` of a loop causes one, so no listener is called. */
-  addAbandoned(message: Pick<GroupGap, 'from' | 'to'> & { readonly id: string }): void {
-    this.#append({ ...message, reason: 'abandoned', atMs: this.#parts.clock.wallMs() })
   }
 
   add(found: Omit<GroupGap, 'atMs'>): void {

@@ -1,10 +1,16 @@
 // The readers of a group for programs at the door.
 
-import { type MessageReader, mapReader, type QueueReaderOptions } from '@myelin/fabric/reading'
+import {
+  type CountedEnds,
+  type MessageReader,
+  mapReader,
+  type QueueReaderOptions,
+} from '@myelin/fabric/reading'
 import type { DoorChannel, DoorTaken } from '@myelin/feature'
 import { type Group, internals } from '../group.ts'
+import { failedPauseMs } from '../limits.ts'
 
-/** A message that the program fails is abandoned. One that it never answers comes again. */
+/** A message that the program fails or never answers comes again, until its attempts are used up. */
 export async function hear(group: Group, { signal, give }: DoorChannel): Promise<void> {
   using reader = group[internals].inbox.soleReader()
   while (!signal.aborted) {
@@ -14,7 +20,8 @@ export async function hear(group: Group, { signal, give }: DoorChannel): Promise
     const { from: peer, type, id, sentMs, payload } = taken
     const isAnswered = await give({ peer, type, payload, options: { id, sentMs } })
     // A new channel can follow at once, so this does not wait for the disk.
-    ;(isAnswered ? taken.ack() : taken.refuse()).catch(() => {})
+    if (isAnswered) taken.ack().catch(() => {})
+    else (taken as CountedEnds).release(failedPauseMs * 2 ** taken.attempts, 'failed')
   }
 }
 

@@ -82,13 +82,9 @@ function deadLines(group: Group): HealthLine[] {
   return [{ check: 'dead-letters', state: 'warning', says, mend: hint }]
 }
 
-/** What a policy refuses is no trouble, and every `break` of a loop abandons a message. */
-function isUsual({ reason }: Group['gaps'][number]): boolean {
-  return reason === 'refused' || reason === 'abandoned'
-}
-
 function gapLines({ name, gaps }: Group, nowMs: number): HealthLine[] {
-  const { length } = gaps.filter((gap) => !isUsual(gap) && nowMs - gap.atMs < gapShownMs)
+  // What a policy refuses is no trouble.
+  const { length } = gaps.filter((gap) => gap.reason !== 'refused' && nowMs - gap.atMs < gapShownMs)
   if (length === 0) return []
   const says = `the group ${JSON.stringify(name)} has not delivered ${length} message${length === 1 ? '' : 's'} in the last day`
   const mend = 'find them under "gaps" in "myelin group list --json", and have them sent again'

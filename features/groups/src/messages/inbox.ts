@@ -38,8 +38,6 @@ export interface InboxParts {
   write(collect: (changes: Changes) => void): Promise<void>
   /** Called when `hasReader` may have changed. */
   readerChanged(): void
-  /** Called when a reader opens, for the message that a loop of `messages` had when it was left. */
-  abandoned(message: Abandoned): void
 }
 
 /** A message for an inbox, with what another one has noted about it. */
@@ -47,12 +45,8 @@ export interface Unread extends Partial<Omit<QueueEntry, 'cursor'>> {
   readonly message: GroupMessage
 }
 
-type Abandoned = Pick<GroupMessage, 'from' | 'id'>
-
 interface Entry extends QueueEntry {
   readonly message: GroupMessage
-  /** Whether the last reader that had it is the sole one. */
-  isInLoop?: boolean
 }
 
 type Kind = 'inbox' | 'dead'
@@ -63,7 +57,6 @@ export class Inbox {
   readonly #dead: ReadQueue<Entry>
   readonly #readers = new Set<Disposable>()
   #sole: Disposable | undefined
-  #abandoned: Abandoned | undefined
   #lastCursor: number
   #deadLettersDropped: number
   /** What is missing before the next message. */
@@ -95,7 +88,6 @@ export class Inbox {
       records.decoded(loaded, name, () => documentOf<Value>(loaded, name))
     this.#lastCursor = Number(documentAt('last-cursor')) || 0
     this.#deadLettersDropped = Number(documentAt('dead-dropped')) || 0
-    this.#abandoned = documentAt('abandoned')
     this.#gap = documentAt('next-gap')
     for (const name of [...loaded.keys()].sort()) {
       const [, kind, number] = /^(inbox|dead)\/(\d+)$/.exec(name) ?? []
@@ -160,9 +152,8 @@ export class Inbox {
     this.#unread.wake()
   }
 
-  reader(options: QueueReaderOptions, isSole = false): MessageReader<TakenGroupMessage> {
+  reader(options: QueueReaderOptions): MessageReader<TakenGroupMessage> {
     const present = (entry: Entry): GroupMessage => {
-      entry.isInLoop = isSole
       // The reader may change its payload, and a later one may get the same message.
       return { ...entry.message, payload: entry.message.payload.slice() }
     }
@@ -173,19 +164,18 @@ export class Inbox {
       this.#parts.readerChanged()
     }
     const reader = this.#unread.reader({ attemptsMax: options.attemptsMax, present, closed })
-    this.#reportAbandoned()
     this.#readers.add(reader)
     this.#parts.readerChanged()
     return reader
   }
 
-  /** The reader of `messages`, of which there is one at a time. What it refuses is abandoned. */
+  /** The reader of `messages`, of which there is one at a time. */
   soleReader(): MessageReader<TakenGroupMessage> {
     if (this.#sole !== undefined) {
       const message = 'the messages of this group have a reader already; end that loop first'
       throw new GroupError('GROUP_STATE', message, { kind: 'usage' })
     }
-    const reader = this.reader({}, true)
+    const reader = this.reader({})
     this.#sole = reader
     return reader
   }
@@ -202,22 +192,9 @@ export class Inbox {
     await this.#writing.catch(() => {})
   }
 
-  #reportAbandoned(): void {
-    if (this.#abandoned === undefined) return
-    this.#parts.abandoned(this.#abandoned)
-    this.#abandoned = undefined
-    void this.#change((changes) => this.#parts.records.bytes('abandoned', undefined, changes))
-  }
-
   #finish(entry: Entry, outcome: QueueOutcome, changes: Changes): void {
     this.#delete('inbox', entry, changes)
     if (outcome === 'acknowledged') return
-    if (outcome === 'refused' && entry.isInLoop === true) {
-      const { from, id } = entry.message
-      this.#abandoned = { from, id }
-      this.#parts.records.document('abandoned', this.#abandoned, changes)
-      return
-    }
     const { cursor, message } = entry
     this.#dead.add({ cursor, attempts: 0, message })
     this.#save('dead', entry, changes)

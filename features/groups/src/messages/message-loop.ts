@@ -1,33 +1,29 @@
-// The loop of `group.messages`, in an own agent and attached. It deletes each message, also the one
-// that it has when it is left. An iterator cannot tell an exception from a `break`, so for the next
-// reader that one is a gap.
+// The loop of `group.messages`, in an own agent and attached. It has the rules of every reader
+// (docs/guides/readers.md), opens its reader when it begins, and ends quietly with its signal.
 
 import { ignoreEnded, type MessageReader } from '@myelin/fabric/reading'
-import type { GroupMessage, TakenGroupMessage } from './inbox.ts'
+import type { TakenGroupMessage } from './inbox.ts'
 
 /** `open` returns the sole reader of the group. If its store `recovers`, a failed deletion is no error. */
 export async function* messageLoop(
   open: () => MessageReader<TakenGroupMessage>,
   signal: AbortSignal | undefined,
   recovers = true,
-): AsyncGenerator<GroupMessage, void, void> {
+): AsyncGenerator<TakenGroupMessage, void, void> {
   using reader = open()
   const next = () =>
     reader.next({ signal }).catch((error: unknown) => {
       if (signal?.aborted !== true) throw error
     })
-  let last: GroupMessage | undefined
+  let unconfirmed: string | undefined
   for (let taken = await next(); taken; taken = await next()) {
-    const { id, from, type, sentMs, payload } = taken
+    const key = `${taken.from} ${taken.id}`
     // It comes again if the agent of an attached program ends before deleting it.
-    const isRepeated = last?.id === id && last.from === from
-    let end = taken.refuse
-    last = { id, sentMs, type, payload, from }
-    try {
-      if (!isRepeated) yield last
-      end = taken.ack
-    } finally {
-      await end().catch((error) => recovers || ignoreEnded(error))
-    }
+    if (key !== unconfirmed) yield taken
+    unconfirmed = undefined
+    await taken.ack().catch((error) => {
+      if (error.code !== 'FABRIC_MAIL_ENDED') unconfirmed = key
+      if (!recovers) ignoreEnded(error)
+    })
   }
 }

@@ -35,7 +35,10 @@ async function enter(host: Group, guest: NodeAgent): Promise<Group> {
 }
 
 async function next(group: Group): Promise<string> {
-  for await (const { payload } of group.messages()) return new TextDecoder().decode(payload)
+  for await (const { payload, ack } of group.messages()) {
+    await ack()
+    return new TextDecoder().decode(payload)
+  }
   throw new TypeError('the messages have ended')
 }
 

@@ -24,7 +24,10 @@ async function enter(host: Group, guest: NodeAgent): Promise<Group> {
 }
 
 async function next(group: Group): Promise<string | undefined> {
-  for await (const { payload } of group.messages()) return utf8Decode(payload)
+  for await (const { payload, ack } of group.messages()) {
+    await ack()
+    return utf8Decode(payload)
+  }
   return undefined
 }
 

@@ -40,7 +40,6 @@ interface Channel {
 export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
   readonly clock = clock
   readonly drain: Attachment['drain']
-  readonly outlivesLoop: boolean
   /** Resolves when the agent has opened the reader. */
   readonly ready: Promise<void>
   readonly #attachment: Attachment
@@ -54,8 +53,6 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
     this.#attachment = attachment
     this.#request = request
     this.drain = attachment.drain
-    // Released programs go on with the reader of their mail after a loop.
-    this.outlivesLoop = request.op === op.inbox && request.options.attemptsMax === undefined
     this.#kept = attachment.keep('the inbox', async (link, signal) => {
       // A group or a topic that the agent has forgotten does not come back.
       const isFinal = () => request.op === op.read && link.isOpen && !signal.aborted
@@ -110,8 +107,6 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
       if (open.delete(number)) link?.fail(number, notTaken)
     this.#kept[Symbol.dispose]()
     // The agent takes the others back by itself, and a late answer still ends them.
-    for (const number of this.outlivesLoop ? open : [])
-      if (open.delete(number)) link?.fail(number, notTaken)
     if (this.#channel !== undefined) this.#channel.isClosed = true
     this.#wake()
   }
@@ -144,7 +139,9 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
       this.claim()
       await link.greet(signal)
     }
-    if (this.outlivesLoop || this.#channel?.arrived.length) return
+    const isCounted =
+      this.#request.op !== op.inbox || this.#request.options.attemptsMax !== undefined
+    if (!isCounted || this.#channel?.arrived.length) return
     const { promise, resolve } = Promise.withResolvers<void>()
     using _watch = this.watch(resolve)
     const limit = { clock, timeoutMs: countingMs, signal, what: 'a message' }

@@ -1,7 +1,6 @@
 // The three calls that end a taken message, for every kind of reader. The first call decides. A later
 // one succeeds only if it asks for the same.
 
-import { warnOnce } from '@myelin/base/options'
 import { FabricError } from '../errors.ts'
 
 /** How a message has ended. */
@@ -62,8 +61,6 @@ export function messageEnds(parts: MessageEndsParts): CountedEnds {
         return parts.release(delayMs, attempt === 'failed')
       }
       // Programs release in `finally`, where an exception would hide their result.
-      if (state !== 'released')
-        warnOnce('MAIL_ENDED', `release has no effect on a message that was ${state}; end it once`)
       return false
     },
   }

@@ -40,8 +40,6 @@ export interface ReaderSource<Item> {
   advance?(item: Item): void
   /** Gives back what the reader holds. */
   close(): void
-  /** True if leaving a loop does not close the reader. */
-  readonly outlivesLoop?: boolean
 }
 
 export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
@@ -98,7 +96,7 @@ export class Reader<Item extends MessageEnds> implements MessageReader<Item> {
         }
       }
     } finally {
-      if (source.outlivesLoop !== true) this[Symbol.dispose]()
+      this[Symbol.dispose]()
     }
   }
 

@@ -66,6 +66,7 @@ bothWays(
     const read: unknown[] = []
     for await (const message of group.messages()) {
       read.push(Object.keys(message).sort(), await codeOf(() => group.messages().next()))
+      await message.ack()
       break
     }
     const stop = new AbortController()
@@ -82,7 +83,12 @@ bothWays(
   },
   {
     sent: ['a', 'group-alert', 'b'],
-    read: [['from', 'id', 'payload', 'sentMs', 'type'], 'GROUP_STATE', bytes(2), bytes(3)],
+    read: [
+      'ack attempts cursor from id payload refuse release sentMs type'.split(' '),
+      'GROUP_STATE',
+      bytes(2),
+      bytes(3),
+    ],
     isEnded: true,
   },
 )
@@ -225,16 +231,15 @@ bothWays(
 )
 
 bothWays(
-  'the next reader learns of the message that a loop of messages was left with',
+  'the message at which a loop of messages throws comes again',
   async (scene) => {
     const { group, theirs } = await team(scene)
-    const [first] = [await theirs.send('note', bytes(1)), await theirs.send('note', bytes(2))]
+    for (const n of [1, 2]) await theirs.send('note', bytes(n))
     await codeOf(async () => {
       for await (const _ of group.messages()) throw new Error('no')
     })
     const { value } = await group.messages().next()
-    await group.update()
-    return [value?.payload, group.gaps.map(({ id, reason }) => [id === first, reason])]
+    return [value?.payload, value?.attempts]
   },
-  [bytes(2), [[true, 'abandoned']]],
+  [bytes(1), 1],
 )

@@ -166,7 +166,7 @@ test(
     await eventually(() => events.length === 2)
     assert.deepEqual(events.toSorted(), ['invited', 'proposed'])
     await messages.return()
-    assert.equal((await group.status()).unread, 0)
+    assert.equal((await group.status()).unread, 1, 'the loop has not passed the second')
   },
 )
 

@@ -608,7 +608,7 @@ public final class Groups {
     /**
      * A field that is missing is null or false.
      * @param reason It is one of {@code discarded}, {@code refused}, {@code unconfirmed}, {@code unread}, {@code
-     * unreadable}, {@code missing}, {@code abandoned}.
+     * unreadable}, {@code missing}.
      */
     public record GroupGap(
             String from,

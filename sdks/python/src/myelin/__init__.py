@@ -12,8 +12,9 @@
 """
 
 from ._msgpack import Extension
+from ._queues import Inbox
 from .agent import Agent
-from .channels import Inbox, Reader, Reply, Stream, Topic
+from .channels import Reader, Reply, Stream, Topic
 from .contracts import Contract, contract
 from .errors import AgentGone, MyelinError, Refused
 from .groups import Group

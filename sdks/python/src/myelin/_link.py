@@ -56,7 +56,6 @@ class Link(Connection):
         """Whether the agent confirms the delivery of a stream."""
         self.has_modules = False
         """Whether the agent demands capabilities for the calls of a stage."""
-        self.has_inbox_cancel = False
         """Whether an inbox can stop taking mail, and keep what it has."""
         self.has_gaps = False
         self.has_traces = False
@@ -276,7 +275,6 @@ class Link(Connection):
         self.has_requests = "requests" in extensions
         self.has_streams = "streams" in extensions
         self.has_modules = "modules" in extensions
-        self.has_inbox_cancel = "inbox-cancel" in extensions
         self.has_gaps = "gaps" in extensions
         self.has_traces = "traces" in extensions
         self.has_readers = "read" in extensions

@@ -1,4 +1,4 @@
-"""The readers that count attempts: those of groups and retained topics, and of mail with a limit."""
+"""The reader of mail, groups and retained topics."""
 
 from __future__ import annotations
 
@@ -7,8 +7,10 @@ from collections.abc import Awaitable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from .channels import Inbox, Loop, Reader
-from .errors import MyelinError
+from . import _frames as f
+from ._contract_messages import name_of
+from .channels import Loop, Reader
+from .errors import AgentGone, MyelinError
 from .messages import Mail
 
 if TYPE_CHECKING:
@@ -17,37 +19,67 @@ if TYPE_CHECKING:
     from .contracts import Contract
 
 
-class _Queue(Inbox):
-    """Asks for one message at a time, because the agent counts each that it hands out as an attempt.
-    Only a loop acknowledges for you; end what ``next`` returns yourself."""
+class Inbox(Reader[Mail]):
+    """Asks for one message at a time, so that the rest stays for other readers. Only a loop acknowledges
+    for you; end what ``next`` returns yourself. A message that you have not ended keeps its reader open."""
 
     credit_part = 1
+
+    def __init__(self, link: Link, contracts: Sequence[Contract[Any, Any]] = ()) -> None:
+        super().__init__(link, contracts)
+        self._sizes: list[int] = []
+        """Of the messages whose credit returns when the program asks for the next one."""
 
     def __aiter__(self) -> Loop[Mail]:
         return _QueueLoop(self)
 
-    async def _finish(self, item: Mail, number: int, size: int) -> None:
-        if item._is_handled:
-            await super()._finish(item, number, size)
-        else:
-            self.done(size)
+    def _contract_of(self, item: Mail) -> Contract[Any, Any] | None:
+        return next((one for one in self._contracts if name_of(one) == item.type), None)
 
-    def _drop(self) -> None:
-        self._close()
+    def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Mail:
+        return Mail(peer, type, options, payload, number, self.link)
+
+    def _take(self) -> Mail:
+        mail, _, size = self._items.popleft()
+        # Without a reference back to the message, the reader closes as soon as both are dropped.
+        mail._reader = self
+        self._sizes.append(size)
+        return mail
+
+    async def _finish(self, item: Mail, number: int, size: int) -> None:
+        try:
+            if not item.is_done:
+                await item.ack()
+        except MyelinError as error:
+            # It became a dead letter while the program had it.
+            if error.code != "FABRIC_MAIL_ENDED":
+                raise
+
+    async def _finish_taken(self) -> None:
+        await super()._finish_taken()
+        while self._sizes:
+            self.done(self._sizes.pop())
+
+    def ended(self, error: Exception | None) -> None:
+        self._sizes.clear()
+        super().ended(error)
 
     def _close(self) -> None:
         while self._items and self.link.is_open:
             self._items.popleft()[0].release()
         super()._close()
 
+
+class MailInbox(Inbox):
     def ended(self, error: Exception | None) -> None:
-        Reader.ended(self, error)
+        # The inbox of mail has no end, except that of its agent.
+        super().ended(error or AgentGone("the agent is stopping; start() connects again"))
 
 
 class _QueueLoop:
     """Acknowledges a message when it asks for the next. Leaving the loop counts as a failed attempt."""
 
-    def __init__(self, queue: _Queue) -> None:
+    def __init__(self, queue: Inbox) -> None:
         self._queue = queue
         self._held: Mail | None = None
 
@@ -76,8 +108,6 @@ class _QueueLoop:
     def _pass_on(self) -> None:
         held, self._held = self._held, None
         if held is not None:
-            held._is_handled = True
-            # Another call may have returned its credit already, so it gets an entry without any.
             self._queue._taken.appendleft((held, 0, 0))
 
 
@@ -89,7 +119,6 @@ async def open_queue(
     flag: int = 0,
     contracts: Sequence[Contract[Any, Any]] = (),
 ) -> Inbox:
-    """Opens a reader that counts attempts."""
     terms = {**options, "credit": 1}
 
     def open(link: Link, reader: Any) -> Awaitable[object]:
@@ -98,4 +127,5 @@ async def open_queue(
             raise MyelinError("DOOR_PROTOCOL", message, "usage")
         return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
 
-    return await agent._life.reader(partial(_Queue, contracts=contracts), open)
+    make = MailInbox if op == f.INBOX else Inbox
+    return await agent._life.reader(partial(make, contracts=contracts), open)

@@ -16,18 +16,17 @@ from . import payloads
 from ._calls import call, given, needing
 from ._contract_messages import NO_VALUE, name_of, outgoing, parse_answer, parse_answers
 from ._drain import drain_handlers, has_running_handlers
-from ._held_mail import warn_of_held_mail
 from ._job_values import span
 from ._launch import start_words
 from ._life import Life
 from ._link import Link
 from ._piece_client import PieceClient, ask, is_for_pieces
 from ._piece_server import PieceServer
-from ._queues import open_queue
+from ._queues import Inbox, open_queue
 from ._requests import Messages, open_listener, read_parts
 from ._transfers import TENSOR_BYTES_MAX
 from .accepting import Accepting
-from .channels import GapHandler, Inbox, Reader, Stream, Topic, TypedHandler
+from .channels import GapHandler, Reader, Stream, Topic, TypedHandler
 from .claims import Claims
 from .clusters import Cluster
 from .contracts import Contract, Input, Output
@@ -363,21 +362,11 @@ class Agent:
         return await self._life.reader(make, lambda link, one: open_listener(link, type, shared, one))
 
     async def inbox(self, *types: str | Contract[Any, Any], attempts_max: int | None = None) -> Inbox:
-        """Reads mail that has no handler. Each is acknowledged when you ask for the next one. After
-        ``attempts_max`` readers have failed or died with a mail, it is a dead letter; with that option,
-        only a loop acknowledges for you."""
-        options = {"types": [name_of(type) for type in types]} if types else None
+        """Reads mail that has no handler. A loop acknowledges each when it asks for the next one. After
+        ``attempts_max`` readers have failed or died with a mail, it is a dead letter."""
+        options = given(types=[name_of(type) for type in types] or None, attemptsMax=attempts_max)
         contracts = [type for type in types if isinstance(type, Contract)]
-        if attempts_max is not None:
-            return await open_queue(
-                self, f.INBOX, {**(options or {}), "attemptsMax": attempts_max}, contracts=contracts
-            )
-        reader = await self._life.reader(
-            partial(Inbox, contracts=contracts),
-            lambda link, one: link.call(f.INBOX, options=options, channel=one),
-        )
-        warn_of_held_mail(reader.link, options["types"] if options else ())
-        return reader
+        return await open_queue(self, f.INBOX, options, contracts=contracts)
 
     # Topics and streams
 

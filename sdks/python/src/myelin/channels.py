@@ -15,8 +15,7 @@ from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
 from . import _frames as f
 from ._change import Change as Change
-from ._contract_messages import name_of, parse_input
-from ._held_mail import HeldMail
+from ._contract_messages import parse_input
 from ._link import CREDIT_PART, Link
 from ._piece_server import Assembled
 from ._transfers import HEAD
@@ -150,10 +149,7 @@ class Reader(Credit, Generic[Item]):
         if self._has_begun and self._end is None:
             # The collector may call this in any thread, and after the loop has closed.
             with contextlib.suppress(RuntimeError):
-                self.link.loop.call_soon_threadsafe(self._drop)
-
-    def _drop(self) -> None:
-        self._close()
+                self.link.loop.call_soon_threadsafe(self._close)
 
     def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Item:
         return Message(peer, type, payload, op == f.REQUEST)  # type: ignore[return-value]
@@ -334,38 +330,3 @@ class Topic(Reader[Publication]):
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer
     ) -> Publication:
         return Publication(peer, type, options, payload)
-
-
-class Inbox(Reader[Mail]):
-    """Mail is acknowledged when you ask for the next one, unless you have released or refused it.
-    If you drop the reader, a mail that it has given you stays yours until you end or drop that too."""
-
-    def _drop(self) -> None:
-        taken = [(mail, number) for mail, number, _ in self._taken if not mail.is_done]
-        self._taken.clear()
-        if not (taken and self.link.has_inbox_cancel and self.link.is_open):
-            return self._close()
-        HeldMail(self.link, self.id, taken)
-        while self._items:
-            self._items.popleft()[0].release()
-        self.ended(StopAsyncIteration())
-
-    def _contract_of(self, item: Mail) -> Contract[Any, Any] | None:
-        return next((one for one in self._contracts if name_of(one) == item.type), None)
-
-    def _item(self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer) -> Mail:
-        return Mail(peer, type, options, payload, number, self.link)
-
-    async def _finish(self, item: Mail, number: int, size: int) -> None:
-        try:
-            if not item.is_done:
-                await item.ack()
-        except MyelinError as error:
-            # It became a dead letter while the program had it.
-            if error.code != "FABRIC_MAIL_ENDED":
-                raise
-        self.done(size)
-
-    def ended(self, error: Exception | None) -> None:
-        # An inbox has no end, but an agent of release 0.1 reports one when it stops.
-        super().ended(error or AgentGone("the agent is stopping; start() connects again"))

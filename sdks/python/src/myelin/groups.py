@@ -8,35 +8,10 @@ from typing import TYPE_CHECKING, Any
 from . import _frames as f
 from . import payloads
 from ._calls import given
-from ._queues import open_queue
-from .channels import Inbox, Reader
-from .messages import Message
+from ._queues import Inbox, open_queue
 
 if TYPE_CHECKING:
     from .agent import Agent
-
-
-class GroupMessage(Message):
-    """A message of a group."""
-
-    id: str
-    """What ``send`` has returned to its sender."""
-    sent_ms: int
-
-
-class _Heard(Reader[GroupMessage]):
-    def _item(
-        self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer
-    ) -> GroupMessage:
-        message, about = GroupMessage(peer, type, payload), json.loads(options)
-        message._is_raw = type != "json"
-        message.id, message.sent_ms = about["id"], about["sentMs"]
-        return message
-
-    def _close(self) -> None:
-        while self._taken and self.link.is_open:
-            self.link.fail(self._taken.popleft()[1], "PROGRAM", "the loop was left", "protocol")
-        super()._close()
 
 
 class Group:
@@ -63,12 +38,9 @@ class Group:
         options = given(attemptsMax=attempts_max, deadLetters=dead_letters)
         return await open_queue(self._agent, f.READ, options, self.id, f.GROUP_FLAG)
 
-    async def messages(self) -> Reader[GroupMessage]:
-        """Reads with one loop at a time. Each message is deleted when you ask for the next one or close
-        the reader, also after an exception. Use ``inbox`` if such a message has to come again."""
-        return await self._agent._life.reader(
-            _Heard, lambda link, one: link.call(f.HEAR, self.id, channel=one)
-        )
+    async def messages(self) -> Inbox:
+        """Like ``inbox``, but it is refused while another such reader of the group is open."""
+        return await open_queue(self._agent, f.READ, {"isSole": True}, self.id, f.GROUP_FLAG)
 
     async def members(self) -> list[dict[str, Any]]:
         """The members; those of its successor if the group was renewed."""

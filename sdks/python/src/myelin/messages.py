@@ -6,7 +6,6 @@ import asyncio
 import json
 import logging
 import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
@@ -14,7 +13,6 @@ from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 from . import _tensor_values, payloads, tensors
 from ._frames import Buffer, Text
 from ._tracing import NO_SPAN
-from ._warnings import warn_once
 from .errors import AgentGone, MyelinError
 from .signals import Signal
 
@@ -171,8 +169,6 @@ class Mail(Message[Value]):
     """Mail, a message of a group or a retained publication that waits to be acknowledged. It is delivered
     again until then, even after a crash."""
 
-    _is_handled = False
-
     def __init__(
         self, sender: str, type: str, options: bytes, buffer: Buffer, number: int, link: Link
     ) -> None:
@@ -192,11 +188,12 @@ class Mail(Message[Value]):
         """Set if messages are missing right before this one."""
         self.priority: str = about.get("priority", "normal")
         self.created_ms: int = about.get("createdMs", about.get("sentMs", about.get("timestampMs", 0)))
+        self.sent_ms = self.created_ms
         self.attempts: int = about.get("attempts", 0)
         """How often it was delivered before without being acknowledged."""
         self._number = number
         self._link = link
-        self._ended: Callable[[], object] | None = None
+        self._reader: object = None
         self._state: str | None = None
         self._confirmation: asyncio.Future[Any] | None = None
         self.is_done = False
@@ -212,13 +209,11 @@ class Mail(Message[Value]):
             # Each call learns the outcome, also if an earlier one was cancelled.
             await asyncio.shield(self._confirmation)
         finally:
-            self._report_end()
+            self._reader = None
 
     def release(self, delay: float = 0) -> bool:
         """Lets the mail be delivered again after ``delay`` seconds, at most a day. Returns False if you
         do not hold it any more."""
-        if self._state in ("acknowledged", "refused"):
-            warn_once("MAIL_ENDED")
         if self._state is not None:
             return False
         delay_ms = int(max(0, min(delay, _RELEASE_DELAY_MAX)) * 1000)
@@ -246,11 +241,7 @@ class Mail(Message[Value]):
     def _fail(self, state: str, kind: str, options: dict[str, Any] | None = None) -> None:
         self._state, self.is_done = state, True
         self._link.fail(self._number, "PROGRAM", "the program did not take the mail", kind, options)
-        self._report_end()
-
-    def _report_end(self) -> None:
-        if self._ended is not None:
-            self._ended()
+        self._reader = None
 
 
 def _warn_of_failed_refusal(confirmation: asyncio.Future[Any]) -> None:

@@ -6,8 +6,7 @@ from typing import TYPE_CHECKING, Literal
 
 from . import _frames as f
 from ._calls import given, milliseconds
-from ._queues import open_queue
-from .channels import Inbox
+from ._queues import Inbox, open_queue
 from .methods import Methods
 
 if TYPE_CHECKING:

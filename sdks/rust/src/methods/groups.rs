@@ -622,8 +622,7 @@ pub struct GroupGap {
     pub to: String,
     pub id: Option<String>,
     pub epoch: Option<u64>,
-    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`, `missing`,
-    /// `abandoned`.
+    /// It is one of `discarded`, `refused`, `unconfirmed`, `unread`, `unreadable`, `missing`.
     pub reason: String,
     pub at_ms: u64,
 }

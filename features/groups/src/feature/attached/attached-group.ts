@@ -13,7 +13,7 @@ import type { InviteOptions } from '../../joining/invitation-book.ts'
 import type { GroupMember } from '../../member.ts'
 import type { GroupEvent } from '../../membership/group-event.ts'
 import { type AlertLevel, alertType, encodeAlert } from '../../messages/alert.ts'
-import type { GroupMessage, TakenGroupMessage } from '../../messages/inbox.ts'
+import type { TakenGroupMessage } from '../../messages/inbox.ts'
 import { messageLoop } from '../../messages/message-loop.ts'
 import { amendRules, inviteRules, proposeRules, signalRules } from '../../options.ts'
 import type { Election } from '../../renewal/election.ts'
@@ -103,7 +103,7 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
 
   messages(
     options: { readonly signal?: AbortSignal } = {},
-  ): AsyncGenerator<GroupMessage, void, void> {
+  ): AsyncGenerator<TakenGroupMessage, void, void> {
     checkOptions('group.messages', options, signalRules)
     return messageLoop(() => this.#readers.open({ isSole: true }), options.signal)
   }

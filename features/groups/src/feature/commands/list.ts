@@ -26,7 +26,7 @@ export const groupList = defineCommand({
       yield* output.table([['NAME', 'GROUP', 'MEMBERS', 'EPOCH', 'UNREAD'], ...rows])
       // The running agent may have an earlier version.
       for (const { name, gaps = [], successor } of groups) {
-        const { length } = gaps.filter(({ reason }) => reason !== 'abandoned')
+        const { length } = gaps
         if (length > 0 && successor === undefined)
           yield `undelivered messages in ${printable(name)}: ${length}; --json lists them as "gaps"`
       }
