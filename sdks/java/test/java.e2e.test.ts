@@ -53,7 +53,10 @@ const closing = `public class Closing {
             agent.accept("file", stream -> {
                 try (stream) {
                     stream.output().write("whole".getBytes());
-                    if (fails) throw new IllegalStateException("the disk has failed");
+                    if (fails) throw new java.io.IOException("the disk has failed");
+                    stream.finish();
+                } catch (java.io.IOException caught) {
+                    System.err.println(caught);
                 }
             }).join();
             agent.request("store", "fetch", new byte[0]).join();
@@ -64,7 +67,7 @@ const closing = `public class Closing {
 }`
 
 test(
-  'close finishes a whole download, and leaves the stream of a handler to its outcome',
+  'close finishes a whole download, and aborts what a handler has not finished',
   { tags: ['slow'], skip: missingTools(needs) },
   () =>
     inFolder(async (place) => {

@@ -9,8 +9,8 @@ use std::sync::{Arc, Condvar, Mutex, Once, PoisonError};
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// Bytes in order, in both directions, between this program and a peer. Dropping it stops reading, and
-/// aborts it unless you have called `finish`. Except in a panic, three kinds finish by themselves: the stream
-/// of a handler, one that you have only read and to its end, and one with `finish_on_drop`.
+/// aborts it unless you have called `finish`. Except in a panic, two kinds finish by themselves: one
+/// that you have only read and to its end, and one with `finish_on_drop`.
 pub struct Stream {
     /// The other side.
     pub peer: String,
@@ -64,11 +64,7 @@ impl Stream {
             is_written: false,
             has_bytes: false,
             has_read_end: false,
-            // Only a stream that a peer has opened has its id from the start.
-            on_drop: match id {
-                0 => OnDrop::Undecided,
-                _ => OnDrop::Finish,
-            },
+            on_drop: OnDrop::Undecided,
         };
         (stream, taker)
     }

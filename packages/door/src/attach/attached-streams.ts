@@ -2,7 +2,6 @@
 
 import { emptyBytes, type Logger } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import { systemClock as clock } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { isStreamReset, refuseStream, withReasons } from '@myelin/fabric/lone-session'
 import type { AgentId } from '@myelin/identity'
@@ -55,7 +54,7 @@ export async function serveStream(
   const { stream } = mirror
   mirror.id = id
   try {
-    await stream.serve(() => handler(stream, peer as AgentId), clock)
+    await stream.serve(() => handler(stream, peer as AgentId))
   } catch (error) {
     const isRefusal = error instanceof Refusal
     // A peer that cancels its stream has not found a fault.

@@ -306,7 +306,7 @@ export class Dispatcher {
     const drain = this.#runs.drainOf(stream.type)
     drain?.begin()
     Promise.resolve()
-      .then(() => stream.serve(() => handler(stream, from), this.#parts.clock))
+      .then(() => stream.serve(() => handler(stream, from)))
       .catch((error: unknown) => {
         if (error instanceof Refusal) return refuseStream(stream, 'FABRIC_HANDLER_REFUSED')
         // A peer that cancels its stream has not found a fault.

@@ -148,23 +148,20 @@ async function upload(handler: (stream: SessionStream) => unknown): Promise<void
   await stream.closed()
 }
 
-test('a stream that its handler disposes of ends as the handler does', async () => {
+test('an upload that its handler reads and disposes of ends as the handler does', async () => {
   const failed = { code: 'SESSION_STREAM_RESET', remoteCode: 7 }
   const refuse = () => {
     throw new Refusal('the disk is full')
   }
-  const send = (stream: SessionStream) => stream.write(large)
   await upload(disposing(text))
   await assert.rejects(upload(disposing(text, refuse)), failed)
-  assert.equal((await text(await open(disposing(send)))).length, large.length)
-  await assert.rejects(text(await open(disposing(send, refuse))), failed)
 })
 
 test('a handler that disposes of an upload without reading it does not confirm it', async () => {
   await assert.rejects(upload(disposing(() => {})), { code: 'SESSION_STREAM_RESET' })
 })
 
-test('a disposal that interrupts a handler aborts its stream', { tags: ['slow'] }, async () => {
+test('a disposal that interrupts a handler aborts its stream', async () => {
   const waits: ((stream: SessionStream) => unknown)[] = [text, (stream) => stream.closed()]
   for (const wait of waits)
     for (const isBefore of [true, false]) {
@@ -193,28 +190,21 @@ test('the disposal of a download confirms it only if it was read to its end', as
   )
 })
 
-test('a handler that may have left early finishes its stream, and is warned', async (t) => {
-  const warning = t.mock.method(process, 'emitWarning', () => {})
-  await upload(
-    disposing((stream) => {
-      void stream.closed()
-      return text(stream)
-    }),
-  )
-  assert.equal(await text(await open(disposing(() => {}))), '')
-  assert.equal(
-    await text(await open(disposing((stream) => [stream.closed(), stream.write('row')]))),
-    'row',
-  )
-  const texts = warning.mock.calls.map((call) => String(call.arguments[0]))
-  assert.equal(texts.filter((one) => one.includes('because its handler returned')).length, 3)
-  await disposing(() => {})(await open(text))
-  assert.match(String(warning.mock.calls.at(-1)?.arguments[0]), /was aborted/)
+test('a handler that catches the error of its block does not pass a part for the whole', async () => {
+  for (const rows of [[], ['row']]) {
+    const stream = await open(async (given) => {
+      const failing = disposing((stream) => {
+        for (const row of rows) stream.write(row)
+        throw new Error('the database has gone')
+      })
+      await failing(given).catch(() => {})
+    })
+    stream.finish()
+    await assert.rejects(text(stream), { code: 'SESSION_STREAM_RESET' })
+  }
 })
 
-test('a handler that waits for the reader of its disposed stream does not hang it', {
-  tags: ['slow'],
-}, async () => {
+test('a handler that waits for the reader of its disposed stream does not hang it', async () => {
   const read = Promise.withResolvers<void>()
   const stream = await open(async (given) => {
     await disposing((stream) => stream.write('all'))(given)

@@ -2,7 +2,6 @@
 // that a blocked stream does not slow down others. Read it with `for await`. `write` tells when to
 // wait. The peer's reader sees a clean end only after `finish` and all bytes before it.
 
-import type { Clock } from '@myelin/base'
 import type { SessionError, SessionErrorCode } from '../errors.ts'
 import type { Lane } from './lane.ts'
 import { bytesOfChunk } from './stream-chunk.ts'
@@ -199,19 +198,17 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   /**
    * Stops reading. After `finish` it waits until all is sent, and throws if bytes were lost and no
-   * other call could report it. Without `finish`, the stream is reset, with two exceptions: that of a
-   * handler ends as the handler does, and a download that you have read to its end is finished.
+   * other call could report it. Without `finish`, the stream is reset, unless you have only read it, and
+   * to its end. Then it is finished; in a handler, when that returns.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isSilent = this.#isWatched || !this.#output.isFinishCalled
     if (this.#output.state === 'open') {
-      const { isReadWhole } = this.#input
-      const isAwaited = this.#waiters.length > 0
       if (this.#outcome.error !== undefined) this.reset()
-      else this.#disposal.dispose({ isReadWhole, isAwaited, isWatched: this.#isWatched })
+      else this.#disposal.dispose(this.#waiters.length > 0)
     }
     this.stop()
-    if (this.#disposal.isDeferred) return
+    if (this.#disposal.awaitsHandler) return
     await this.closed().catch((error: unknown) => {
       const isLost = !this.#output.isFinSent || Boolean(this.#outcome.stopCode)
       if (isLost && !isSilent) throw error
@@ -220,7 +217,6 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
 
   #next(): Promise<IteratorResult<Uint8Array>> {
     this.#isWatched = true
-    this.#disposal.interrupt()
     return this.#input.next()
   }
 
@@ -273,8 +269,8 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   /** Runs the handler of the stream. If this rejects, the caller has to reset the stream. */
-  async serve(handler: () => unknown, clock: Clock): Promise<void> {
-    await this.#disposal.run(handler, clock)
+  async serve(handler: () => unknown): Promise<void> {
+    await this.#disposal.run(handler)
     this.handled()
   }
 
@@ -375,7 +371,6 @@ export class SessionStream implements AsyncIterable<Uint8Array>, AsyncDisposable
   }
 
   #dropOutput(): void {
-    this.#disposal.settled()
     this.#output.drop()
     this.#wake()
   }

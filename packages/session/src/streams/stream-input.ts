@@ -12,7 +12,7 @@ import type { StreamOutcome } from './stream-outcome.ts'
 interface InputParts {
   readonly window: AdaptiveWindow
   readonly outcome: Pick<StreamOutcome, 'failure' | 'resetError'>
-  readonly disposal: Pick<StreamDisposal, 'hasDropped' | 'hasReadEnd' | 'pendingReads'>
+  readonly disposal: Pick<StreamDisposal, 'hasReadEnd'>
   /** Called when bytes were read or dropped. `streamLimit` is a new limit to announce, or 0. */
   taken(bytes: number, streamLimit: number): void
 }
@@ -48,16 +48,9 @@ export class StreamInput {
     return this.#isCut
   }
 
-  /** Whether the peer has finished, and all its bytes were read. */
-  get isReadWhole(): boolean {
-    return this.#isFinReceived && !this.#isCut && this.#inbox.size === 0
-  }
-
   /** A direction that was cut fails every read after its last bytes, not only the first. */
   async next(): Promise<IteratorResult<Uint8Array>> {
-    this.#disposal.pendingReads += 1
     const next = await this.#inbox.next()
-    this.#disposal.pendingReads -= 1
     if (next.done && this.#isFinReceived && !this.#isCut) this.#disposal.hasReadEnd = true
     if (!next.done || this.#isFinReceived || this.isStopped) return next
     const error = this.#outcome.resetError ?? this.#outcome.failure
@@ -74,7 +67,6 @@ export class StreamInput {
 
   /** Drops bytes that were on their way when the peer was asked to stop. */
   skip(bytes: number): void {
-    this.#disposal.hasDropped ||= bytes > 0
     this.#taken(bytes, 0)
   }
 
@@ -96,7 +88,6 @@ export class StreamInput {
   /** Notes what the reader loses by leaving now. */
   leave(): void {
     this.#isCut ||= !this.isDone || this.#inbox.size > 0
-    this.#disposal.hasDropped ||= this.#inbox.size > 0
   }
 
   /** Drops what has arrived. Bytes that will not be read must not use up the session's credit. */

@@ -6,14 +6,11 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.logging.Logger;
 
 /** Bytes in order, in both directions, between this program and a peer. */
 public final class Stream implements AutoCloseable {
     /** The most that one frame carries. */
     private static final int CHUNK_BYTES = 64 * 1024;
-    private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
     private final Link link;
     private final String peer;
@@ -38,8 +35,6 @@ public final class Stream implements AutoCloseable {
     private boolean isWritten;
     private boolean hasBytes;
     private boolean hasReadEnd;
-    /** Whether a handler has closed it in a block that an exception may have ended. */
-    private boolean isInDoubt;
     private Thread handlerThread;
     private MyelinException failure;
 
@@ -76,8 +71,8 @@ public final class Stream implements AutoCloseable {
 
     /**
      * Stops reading. What was finished still arrives. Otherwise the stream is aborted, because an exception
-     * may have ended the block. A stream that you have only read, and to its end, is finished. In a handler
-     * that has written or has left no bytes unread, this does nothing: its return finishes the stream.
+     * may have ended the block. A stream that you have only read, and to its end, is finished; in a
+     * handler, when that returns.
      *
      * @throws IllegalStateException if bytes were written and not finished
      */
@@ -86,10 +81,7 @@ public final class Stream implements AutoCloseable {
         boolean isCut;
         synchronized (this) {
             boolean isOpen = !isWritten && failure == null;
-            if (isOpen && handlerThread == Thread.currentThread() && (hasBytes || !input.hasUnread())) {
-                isInDoubt = true;
-                return;
-            }
+            if (isOpen && handlerThread == Thread.currentThread() && hasReadEnd && !hasBytes) return;
             if (isOpen && handlerThread == null && hasReadEnd && !hasBytes) finish();
             isCut = hasBytes && isOpen;
         }
@@ -107,9 +99,6 @@ public final class Stream implements AutoCloseable {
         handlerThread = Thread.currentThread();
         try {
             handler.handle(this);
-            if (isInDoubt && !isWritten && !HAS_WARNED.getAndSet(true))
-                Logger.getLogger("myelin").warning(
-                        "a stream was finished because its handler returned; call finish() or abort() before close()");
             finish();
         } catch (Exception error) {
             HandlerFailures.log("a stream", error);
@@ -150,10 +139,6 @@ public final class Stream implements AutoCloseable {
     private final class Input extends InputStream {
         private byte[] chunk = new byte[0];
         private int at;
-
-        boolean hasUnread() {
-            return at < chunk.length || !chunks.isEmpty();
-        }
 
         @Override
         public int read() throws IOException {

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import functools
 import inspect
 import logging
 from collections import deque
@@ -18,8 +17,6 @@ from .errors import MyelinError, Refused
 log = logging.getLogger("myelin")
 
 PART_BYTES = 1 << 18
-# How long the end of a block waits for the peer's handler. That of 0.1.0 or 0.2.0 may never confirm.
-_CONFIRM_SECONDS = 5
 # The failure numbers of docs/reference/session-protocol.md.
 _HANDLER_FAILED, _HANDLER_REFUSED = 1, 7
 
@@ -107,25 +104,16 @@ class Stream:
     async def delivered(self) -> None:
         """After ``finish``, waits until the peer's handler has returned, finished or begun to answer.
         Raises if there is no handler, or if it has refused or failed."""
-        await self._confirm(None)
-
-    async def _confirm(self, options: dict[str, Any] | None) -> bool:
-        """Returns False if the bytes are still leaving."""
         self._is_watched = True
         self._report()
         if not self._is_sent:
             raise ValueError("the stream is not finished; call finish() first")
         if self._link.has_streams:
-            _, (_, outcome, _) = await self._link.call(f.CONFIRM, options=options, number=self.id)
-            if outcome == "moving":
-                return False
-            if outcome == "unconfirmed":
-                _warn_of_unconfirmed()
+            await self._link.call(f.CONFIRM, number=self.id)
         else:
             while not (self._is_accepted or self._is_received or self._chunks or self._failure):
                 await self._changed.wait()
         self._report()
-        return True
 
     def __aiter__(self) -> Stream:
         return self
@@ -193,11 +181,7 @@ class Stream:
         try:
             self.finish()
             if not (self._is_accepted or self._is_watched):
-                try:
-                    while not await asyncio.wait_for(self._confirm({"isBestEffort": True}), _CONFIRM_SECONDS):
-                        pass
-                except asyncio.TimeoutError:
-                    log.warning("a stream was left before its handler had confirmed it; await delivered()")
+                await self.delivered()
         finally:
             self._close(0)
 
@@ -262,11 +246,6 @@ class Stream:
             self._report()
         if self._is_sent or self._is_closed_here:
             raise ValueError("the stream is finished; open another to send more")
-
-
-@functools.cache
-def _warn_of_unconfirmed() -> None:
-    log.warning("a peer with 0.2.0 does not confirm streams, so its handler may yet fail; upgrade that peer")
 
 
 def _aborted(reason: str) -> MyelinError:

@@ -228,7 +228,10 @@ impl Driver {
             "accept" => {
                 let echo = |mut stream: Stream| {
                     let mut bytes = [0; 4096];
-                    while let Ok(count @ 1..) = stream.read(&mut bytes) {
+                    while let Ok(count) = stream.read(&mut bytes) {
+                        if count == 0 {
+                            return stream.finish();
+                        }
                         if stream.write_all(&bytes[..count]).is_err() {
                             break;
                         }
