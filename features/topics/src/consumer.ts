@@ -18,6 +18,7 @@ import {
   ReadQueue,
   type Taken,
 } from '@myelin/fabric/reading'
+import { topicError } from './errors.ts'
 import {
   catchUpMs,
   gapLogMs,
@@ -46,6 +47,13 @@ export interface ConsumerParts {
 /** Errors that asking again does not change. */
 const finalCodes = /^(TOPIC_(UNKNOWN|INPUT)|FABRIC_FORBIDDEN|ENGINE_(OPTION|PACKAGE|REFUSED))$/
 
+interface OpeningOptions extends QueueReaderOptions {
+  readonly start: Start
+  readonly name?: string | undefined
+  /** Identifies an attached program. Undefined for the one that has created the agent. */
+  readonly program: object | undefined
+}
+
 export class Consumer {
   readonly name: ReaderName
   /** Why nothing can be fetched at present. */
@@ -56,7 +64,8 @@ export class Consumer {
   readonly #queue: ReadQueue<Unfinished>
   #dead: ReadQueue<Unfinished> | undefined
   #bytes = 0
-  #readers = 0
+  /** The program of each open reader. */
+  readonly #programs: (object | undefined)[] = []
   #fetching: AbortController | undefined
   /** Resolves after the page that is being fetched, unless the log had nothing more. */
   #behind: PromiseWithResolvers<void> | undefined
@@ -87,12 +96,12 @@ export class Consumer {
   }
 
   get isRead(): boolean {
-    return this.#readers > 0
+    return this.#programs.length > 0
   }
 
   /** Resolves when the reader is stored. One that begins `now` has to learn when that is. */
   async open<Message extends object>(
-    { attemptsMax, deadLetters, start }: QueueReaderOptions & { readonly start: Start },
+    { attemptsMax, deadLetters, start, name, program }: OpeningOptions,
     present: (entry: LogEntry) => Message | undefined,
   ): Promise<MessageReader<Message & Taken>> {
     const { database, log } = this.#parts
@@ -103,14 +112,22 @@ export class Consumer {
       this.#rows.create()
       state.start ??= now ? now.end : start
     }
+    if (name == null && this.#programs.some((one) => one !== program))
+      throw topicError(
+        'TOPIC_INPUT',
+        'another program of this agent reads this topic without a name, and each would get only a part; give each service a "name", and its replicas the same one',
+      )
     const reader = this.#queue.reader({
       attemptsMax,
       present,
       starve: () => this.#starve(),
       catchUp: (signal) => this.#catchUp(signal),
-      closed: () => this.#readerClosed(),
+      closed: () => {
+        this.#programs.splice(this.#programs.indexOf(program), 1)
+        this.#readerClosed()
+      },
     })
-    this.#readers += 1
+    this.#programs.push(program)
     this.#failure = undefined
     try {
       state.isOpen = true
@@ -138,8 +155,7 @@ export class Consumer {
   }
 
   #readerClosed(): void {
-    this.#readers -= 1
-    if (this.#readers === 0) this.#stop()
+    if (this.#programs.length === 0) this.#stop()
   }
 
   #stop(): void {

@@ -51,8 +51,13 @@ export interface DoorTaken extends Taken {
 
 /** Gives a program messages that it ends like mail. */
 export interface ReaderOperation<Running> extends OperationBasics {
-  /** `subject` is the `type` of the frame. Check the options, which come from the program. */
-  reader(subject: string, options: object, running: Running): Promise<MessageReader<DoorTaken>>
+  /** `subject` is the `type` of the frame. Check the options, which come from the program. `program` is the same for all its readers. */
+  reader(
+    subject: string,
+    options: object,
+    running: Running,
+    program: object,
+  ): Promise<MessageReader<DoorTaken>>
 }
 
 export type DoorOperation<Running> =

@@ -104,14 +104,14 @@ export class RunningTopics implements RetainedTopics, AllDuties {
     topic: string,
     options: TopicInboxOptions = {},
   ): Promise<MessageReader<TakenPublication<Payload>>> {
-    return (await this.read(topic, options, 'decoded')) as MessageReader<TakenPublication<Payload>>
+    return (await this.read(topic, options)) as MessageReader<TakenPublication<Payload>>
   }
 
-  /** A payload that does not fit its type makes a dead letter, whose reader gets bytes. */
+  /** A payload that does not fit its type makes a dead letter, whose reader gets bytes. So does an attached `program`. */
   async read(
     topic: string,
     options: TopicInboxOptions,
-    form: 'decoded' | 'bytes',
+    program?: object,
   ): Promise<MessageReader<TakenPublication>> {
     checkOptions('topics.inbox', options, inboxRules)
     const { types } = this.#host.fabric
@@ -123,7 +123,7 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       const bytes = withoutTextMark(types, type, new Uint8Array(body.subarray(before.length)))
       const decoded = types.get(type)?.decode(bytes) ?? ok(bytes)
       if (!decoded.ok && options.deadLetters !== true) return undefined
-      const payload: unknown = decoded.ok && form === 'decoded' ? decoded.value : bytes
+      const payload: unknown = decoded.ok && program === undefined ? decoded.value : bytes
       return { topic: head.value.topic, type, payload, from, timestampMs }
     }
     const { after } = options
@@ -131,7 +131,10 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       typeof after === 'number'
         ? { cursor: whole('after', after, 0, Number.MAX_SAFE_INTEGER), timeMs: 0 }
         : (after ?? 'oldest')
-    return await (await this.#consumerOf(topic, options)).open({ ...options, start }, present)
+    return await (await this.#consumerOf(topic, options)).open(
+      { ...options, start, program },
+      present,
+    )
   }
 
   async retained(): Promise<RetainedOverview> {

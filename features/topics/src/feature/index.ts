@@ -55,8 +55,8 @@ export const retainedTopics: Feature<RunningTopics, typeof settings, Shape> = {
       op: 23,
       flag: readFlag,
       purpose: 'read retained topics',
-      reader: (topic, options, running) =>
-        running.read(topic, options, 'bytes') as Promise<MessageReader<DoorTaken>>,
+      reader: (topic, options, running, program) =>
+        running.read(topic, options, program) as Promise<MessageReader<DoorTaken>>,
     },
   ],
   commandGroups: { topic: 'Retained topics, from which readers resume' },

@@ -63,7 +63,8 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
       const { ended } = await this.#open(link, signal).catch(fail)
       return { ended: ended.then(() => void (isFinal() && this.close()), fail) }
     })
-    this.ready = this.#kept.ready
+    // A refusal closes the reader, which resolves the other promise.
+    this.ready = this.#kept.ready.then(() => void this.isOver())
     this.ready.catch((failure: unknown) => this.#close({ failure }))
     attachment.closeSignal.addEventListener('abort', this.close)
   }

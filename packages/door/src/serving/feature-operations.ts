@@ -29,7 +29,7 @@ async function read(
 ): Promise<void> {
   const { credit, ...given } = readOptions('read', frame.options, operation.name)
   await use(async (running, permitted) => {
-    const reader = await operation.reader(frame.type, given, running)
+    const reader = await operation.reader(frame.type, given, running, parts)
     const next = async (signal: AbortSignal) => {
       const taken = await reader.next({ signal })
       if (taken === undefined) return undefined

@@ -219,3 +219,19 @@ test('members that an attached program lacks say what to use instead', limit, as
   // @ts-expect-error It changes without an event.
   assert.throws(() => group.unread, /await group.status/)
 })
+
+test('a second program cannot read a retained topic without a name', limit, async () => {
+  await using scene = await office()
+  await using other = await attachAgent({ home: scene.home, logger })
+  await scene.owner.topics.retain('orders')
+  {
+    using _first = await scene.agent.topics.inbox('orders')
+    using _again = await scene.agent.topics.inbox('orders')
+    for (const program of [other, scene.owner])
+      await assert.rejects(program.topics.inbox('orders'), { code: 'TOPIC_INPUT' })
+    for (const options of [{ name: 'shipping' }, { name: 'default' }, { deadLetters: true }])
+      (await other.topics.inbox('orders', options))[Symbol.dispose]()
+  }
+  await scene.agent.topics.retained()
+  using _successor = await other.topics.inbox('orders')
+})
