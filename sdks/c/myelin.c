@@ -130,6 +130,7 @@ struct myelin {
   frame *partial;
   struct sockaddr_un address;
   char *hello; /* its options; NULL unless the program reconnects */
+  char program[40]; /* what the agent calls this program; the next hello repeats it */
   myelin_report report;
   void *report_context;
   uint32_t connection; /* counts from 1, and rises when one ends */
@@ -781,6 +782,7 @@ static int has_extension(const frame *greeting, const char *quoted) {
 static int read_greeting(myelin *m, const frame *answer) {
   snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
   m->window = number_field(answer->message.payload, "windowBytes", 0);
+  if (myelin_field(answer->message.payload, "program", m->program, sizeof m->program) <= 0) m->program[0] = 0;
   m->is_recent = has_extension(answer, "\"requests\"");
   m->has_readers = has_extension(answer, "\"read\"");
   return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
@@ -843,7 +845,7 @@ static void redial(myelin *m) {
   m->partial = NULL;
   m->input_from = m->input_to = 0;
   m->retry_ms = m->is_closed = m->end_code[0] = 0;
-  parts p = {HELLO, m->greeting = next_number(m), 0, NULL, NULL, m->hello, NULL, 0, 0};
+  parts p = {HELLO, m->greeting = next_number(m), 0, NULL, m->program, m->hello, NULL, 0, 0};
   write_frame(m, &p);
 }
 

@@ -12,7 +12,7 @@ import (
 // A connection lasts until the agent or the program ends it. Its numbers mean nothing on another one.
 type connection struct {
 	greeting struct {
-		Agent, Name           string
+		Agent, Name, Program  string
 		Addresses, Extensions []string
 		WindowBytes           int
 	}
@@ -43,8 +43,9 @@ type entry interface {
 	end(error)
 }
 
-// open greets the agent. The life is that of a reconnector, or nil.
-func open(ctx, life context.Context, stream io.ReadWriteCloser, limits []Option) (*connection, error) {
+// open greets the agent. The life is that of a reconnector, or nil. The program is that of an earlier
+// greeting, or empty.
+func open(ctx, life context.Context, stream io.ReadWriteCloser, program string, limits []Option) (*connection, error) {
 	c := &connection{stream: stream, life: life, answers: map[uint32]chan *frame{}, entries: map[uint32]entry{}}
 	if life == nil {
 		c.ctx, c.stop = context.WithCancelCause(context.Background())
@@ -55,7 +56,7 @@ func open(ctx, life context.Context, stream io.ReadWriteCloser, limits []Option)
 	// Until the agent tells its window.
 	c.window.free = frameBytesMax
 	go c.read()
-	hello := &frame{op: opHello}
+	hello := &frame{op: opHello, typ: program}
 	answer, err := c.operate(ctx, hello, append([]Option{With("version", 1)}, limits...), nil)
 	if err != nil {
 		c.close()

@@ -31,7 +31,7 @@ func DialReconnecting(ctx context.Context, path string, limits Limits, logger *s
 	limits = Limits{Types: slices.Clone(limits.Types), Peers: slices.Clone(limits.Peers)}
 	r := &reconnector{path: path, limits: limits, logger: logger.With("socket", path), changed: make(chan struct{})}
 	r.ctx, r.stop = context.WithCancelCause(context.Background())
-	first, err := dial(ctx, r.ctx, path, limits)
+	first, err := dial(ctx, r.ctx, path, "", limits)
 	if err != nil {
 		r.stop(err)
 		return nil, err
@@ -164,7 +164,7 @@ func (r *reconnector) run(c *connection) {
 		}
 		r.logger.Warn("the agent has ended; reconnecting", "reason", context.Cause(c.ctx))
 		before := c.greeting.Agent
-		if c = r.redial(); c == nil {
+		if c = r.redial(c.greeting.Program); c == nil {
 			return
 		}
 		// First, so that the calls that wait find their handlers.
@@ -183,10 +183,10 @@ func (r *reconnector) run(c *connection) {
 }
 
 // redial returns nil after Close.
-func (r *reconnector) redial() *connection {
+func (r *reconnector) redial(program string) *connection {
 	refusal := ""
 	for sleep(r.ctx, redialPause) {
-		c, err := dial(r.ctx, r.ctx, r.path, r.limits)
+		c, err := dial(r.ctx, r.ctx, r.path, program, r.limits)
 		if err == nil {
 			return c
 		}

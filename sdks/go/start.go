@@ -24,14 +24,14 @@ type Limits struct {
 // Dial connects with a running agent. The path is that of door.sock in its home, or what its owner
 // has chosen. The connection ends with the agent; [DialReconnecting] outlives it.
 func Dial(ctx context.Context, path string, limits Limits) (*Agent, error) {
-	c, err := dial(ctx, nil, path, limits)
+	c, err := dial(ctx, nil, path, "", limits)
 	if err != nil {
 		return nil, err
 	}
 	return agentOn(c), nil
 }
 
-func dial(ctx, life context.Context, path string, limits Limits) (*connection, error) {
+func dial(ctx, life context.Context, path, program string, limits Limits) (*connection, error) {
 	socket, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
 	if err != nil {
 		return nil, &Error{Code: CodeClosed, Message: err.Error(), Kind: "recoverable"}
@@ -43,7 +43,7 @@ func dial(ctx, life context.Context, path string, limits Limits) (*connection, e
 	if limits.Peers != nil {
 		options = append(options, With("peers", limits.Peers))
 	}
-	return open(ctx, life, socket, options)
+	return open(ctx, life, socket, program, options)
 }
 
 // Start starts an agent for this program, which ends with it. The flags are those of the command
@@ -67,7 +67,7 @@ func Start(ctx context.Context, flags ...string) (*Agent, error) {
 	if err := process.Start(); err != nil {
 		return nil, startFailure(err)
 	}
-	c, err := open(ctx, nil, &child{output, input, process}, nil)
+	c, err := open(ctx, nil, &child{output, input, process}, "", nil)
 	if CodeOf(err) == CodeClosed {
 		return nil, &Error{Code: CodeClosed, Message: "the agent did not start; its output says why", Kind: "usage"}
 	}

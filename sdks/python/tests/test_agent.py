@@ -92,7 +92,10 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         await self.bob.close()
         await self.bob.start()
         async with await self.bob.inbox("letter") as inbox:
-            self.assertEqual([(await inbox.__anext__()).value["n"] for _ in range(2)], [1, 2])
+            for n in (1, 2):
+                mail = await inbox.next(timeout=10)
+                self.assertEqual(mail.value["n"], n)
+                await mail.ack()
             self.assertIsNone(await inbox.next(timeout=0.2))
         async with await self.bob.inbox("letter") as inbox:
             self.assertIsNone(await inbox.next(timeout=0.2))

@@ -144,7 +144,7 @@ impl Agent {
             link: Reconnector::new(link.clone(), socket),
             child,
         };
-        agent.id = link.greet(hello)?;
+        agent.id = link.greet(hello, "")?;
         Ok(agent)
     }
 

@@ -26,6 +26,8 @@ pub struct Link {
     /// The channels of workers, with the parameters that name each. Some may have ended.
     pub workers: Mutex<Vec<(u32, String)>>,
     pub drain: Drain,
+    /// What the agent calls this program. The next link repeats it.
+    pub program: Mutex<String>,
     state: Mutex<State>,
     /// Tells that the window or the end has changed.
     changed: Condvar,
@@ -64,6 +66,7 @@ impl Link {
             ended: Signal::new(),
             workers: Mutex::default(),
             drain: Drain::default(),
+            program: Mutex::default(),
             state: Mutex::new(state),
             changed: Condvar::new(),
             output: Mutex::new(output),
@@ -84,8 +87,8 @@ impl Link {
     }
 
     /// Sends hello with these options, and returns the agent id. If that fails, the link is closed.
-    pub fn greet(&self, options: &str) -> Result<String, Error> {
-        let hello = Frame::new(frame::HELLO, "", "", options, &[]);
+    pub fn greet(&self, options: &str, program: &str) -> Result<String, Error> {
+        let hello = Frame::new(frame::HELLO, "", program, options, &[]);
         let greeted = self.operate(hello, None).and_then(|answer| {
             let greeting = String::from_utf8_lossy(&answer.payload);
             let window = field(&greeting, "windowBytes").and_then(|bytes| bytes.parse().ok());
@@ -96,6 +99,7 @@ impl Link {
                 .store(extensions.contains(&"\"requests\""), Ordering::Relaxed);
             self.has_readers
                 .store(extensions.contains(&"\"read\""), Ordering::Relaxed);
+            *lock(&self.program) = field(&greeting, "program").unwrap_or_default();
             Ok(answer.peer)
         });
         if let Err(error) = &greeted {

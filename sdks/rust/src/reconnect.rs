@@ -200,7 +200,8 @@ impl Reconnector {
         if let Err(reason) = self.closed.check() {
             link.close(reason);
         }
-        link.greet(hello).map(|id| (link, id))
+        let program = lock(&lock(&self.current).program).clone();
+        link.greet(hello, &program).map(|id| (link, id))
     }
 
     fn restore(&self, link: &Arc<Link>, report: &dyn Fn(ConnectionEvent)) {

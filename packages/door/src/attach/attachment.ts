@@ -144,7 +144,7 @@ export class Attachment {
       let door: Greeted | undefined
       while (door === undefined && !signal.aborted) {
         await sleep(clock, searchPauseMs, signal).catch(() => {})
-        door = await greetAt(path, signal)
+        door = await greetAt(path, signal, this.greeting.program)
       }
       if (door === undefined || signal.aborted) return door?.link.close()
       this.#door = door

@@ -91,10 +91,20 @@ export class DoorLink {
   }
 
   /** The agent answers when it has read all earlier frames. */
-  greet(signal?: AbortSignal, options: { readonly isExact?: true } = {}): Promise<DoorFrame> {
+  greet(
+    signal?: AbortSignal,
+    {
+      program = '',
+      ...options
+    }: { readonly isExact?: true; readonly program?: string | undefined } = {},
+  ): Promise<DoorFrame> {
     this.#isExact ||= options.isExact === true
     return this.ask(
-      { op: op.hello, options: JSON.stringify({ version: doorVersion, ...options }) },
+      {
+        op: op.hello,
+        type: program,
+        options: JSON.stringify({ version: doorVersion, ...options }),
+      },
       { signal },
     )
   }

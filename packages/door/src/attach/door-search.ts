@@ -26,6 +26,7 @@ export interface Greeted {
     readonly name: string
     readonly addresses: string[]
     readonly extensions?: string[]
+    readonly program?: string
   }
 }
 
@@ -48,11 +49,17 @@ export async function searchDoor(options: AttachOptions): Promise<Greeted> {
 }
 
 /** Undefined if no agent answers there. */
-export async function greetAt(path: string, signal?: AbortSignal): Promise<Greeted | undefined> {
+export async function greetAt(
+  path: string,
+  signal?: AbortSignal,
+  program?: string,
+): Promise<Greeted | undefined> {
   let link: DoorLink | undefined
   try {
     link = new DoorLink(await ipc().dial(doorAddress(path)))
-    const greeting: Greeted['greeting'] = JSON.parse(`${(await link.greet(signal)).payload}`)
+    const greeting: Greeted['greeting'] = JSON.parse(
+      `${(await link.greet(signal, { program })).payload}`,
+    )
     if (greeting.extensions?.includes('exact')) await link.greet(signal, { isExact: true })
     return { path, link, greeting }
   } catch {

@@ -1,7 +1,8 @@
 // One program at the door of an agent: its frames, and what it has opened. docs/reference/sdk-protocol.md specifies the
 // protocol. A frame that breaks it ends the connection; a wrong parameter fails one call.
 
-import { describeError, type Logger, MyelinError } from '@myelin/base'
+import { describeError, hexEncode, type Logger, MyelinError } from '@myelin/base'
+import { systemRandom } from '@myelin/base/system'
 import type { ByteStream } from '@myelin/transport'
 import { Buffer } from '#platform'
 import { describeFault, misuse } from '../protocol/door-faults.ts'
@@ -44,6 +45,8 @@ export interface DoorProgramParts {
   readonly extensions?: readonly string[]
   /** Called at the first `hello`. A connection that only probes the socket sends none. */
   onGreeted?(): void
+  /** Called with the id of the program: a new one, or that of its earlier connection. */
+  identify?(id: string): void
   onClosed(): void
   isClosing?(): boolean
 }
@@ -109,6 +112,7 @@ export class DoorProgram {
   readonly #gone = new AbortController()
   readonly #questions = new Questions()
   #parts: Parts | undefined
+  #program = ''
   /** Bytes of the program's operations that are not done, and of those whose credit it has not got back. */
   #openBytes = 0
   #doneBytes = 0
@@ -216,14 +220,20 @@ export class DoorProgram {
     this.#doneBytes = 0
   }
 
-  #hello({ id, options }: DoorFrame): void {
+  #hello({ id, type: earlier, options }: DoorFrame): void {
     const { agent } = this.#given
     const { version, types, peers, isExact = false } = readOptions('hello', options)
     if (version !== doorVersion)
       throw misuse(`the agent speaks version ${doorVersion} of the protocol, not ${version}`)
+    if (!/^([0-9a-f]{32})?$/.test(earlier))
+      throw misuse('the type of hello must be empty, or the "program" of an earlier answer')
     // What the program has sent before leaves under the rights that it had then.
     this.#parts?.posts.flush()
     if (this.#parts === undefined) this.#given.onGreeted?.()
+    if (this.#parts === undefined || earlier !== '') {
+      this.#program = earlier || hexEncode(systemRandom.fill(new Uint8Array(16)))
+      this.#given.identify?.(this.#program)
+    }
     this.#parts ??= this.#makeParts()
     this.#parts.isExact ||= isExact
     if (types !== undefined || peers !== undefined) {
@@ -239,6 +249,7 @@ export class DoorProgram {
       addresses,
       ...limits,
       extensions: [...doorExtensions, ...(this.#given.extensions ?? [])],
+      program: this.#program,
     }
     this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
   }

@@ -48,7 +48,7 @@ export interface LocalProgramParts {
   readonly fabric: Fabric
   readonly routes: LocalRoutes
   isShared(): boolean
-  openLoopback(): Pick<Loopback, 'messenger' | 'post' | 'close'>
+  openLoopback(origin: object): Pick<Loopback, 'messenger' | 'post' | 'close'>
 }
 
 interface Subject {
@@ -58,7 +58,7 @@ interface Subject {
 
 export class LocalProgram {
   /** Identifies the program as a sender. */
-  readonly origin: object
+  origin: object
   readonly #parts: LocalProgramParts
   readonly #options: LocalProgramOptions
   readonly #fabric: Fabric
@@ -72,6 +72,11 @@ export class LocalProgram {
     this.#options = options
     this.#fabric = parts.fabric
     this.#isOwn = options.isOwn ?? ((to) => to === parts.fabric.id)
+  }
+
+  /** Makes it the same sender as earlier connections with this id. Call it before the program acts. */
+  identify(id: string): void {
+    this.origin = this.#fabric.mailbox.own.programOf(id)
   }
 
   /** Whether another program handles messages and requests of a type. */
@@ -305,7 +310,7 @@ export class LocalProgram {
   #open(): ReturnType<LocalProgramParts['openLoopback']> {
     this.#fabric.closeSignal.throwIfAborted()
     if (this.#isClosed) throw new FabricError('FABRIC_CLOSED', 'the program has gone')
-    this.#loopback ??= this.#parts.openLoopback()
+    this.#loopback ??= this.#parts.openLoopback(this.origin)
     return this.#loopback
   }
 }

@@ -14,7 +14,7 @@ const sharingKey = 'programs/shared'
 export class LocalPrograms {
   readonly #fabric: Fabric
   readonly #routes: LocalRoutes
-  /** Programs that have left, and whose messages are still held for a program that does not read. */
+  /** The loopbacks of programs that have left, and whose messages are still held for a program that does not read. */
   readonly #unread = new Set<object>()
   #isShared = false
 
@@ -32,7 +32,7 @@ export class LocalPrograms {
         fabric: this.#fabric,
         routes: this.#routes,
         isShared: () => this.#hasBeenShared(),
-        openLoopback: () => this.#openLoopback(origin),
+        openLoopback: (sender) => this.#openLoopback(sender),
       },
       options,
     )
@@ -61,7 +61,7 @@ export class LocalPrograms {
       message.release = () => {
         message.release = release
         held -= 1
-        if (held === 0) this.#unread.delete(origin)
+        if (held === 0) this.#unread.delete(loopback)
         release()
       }
       return message
@@ -72,7 +72,7 @@ export class LocalPrograms {
       stream: (stream) => this.#routes.deliverStream(origin, stream),
     })
     const close = () => {
-      if (held > 0) this.#unread.add(origin)
+      if (held > 0) this.#unread.add(loopback)
       return loopback.close()
     }
     return { messenger: loopback.messenger, post: (letter) => loopback.post(letter), close }

@@ -65,6 +65,8 @@ export const mailInboxBytesMax = 4096 * mib
 
 /** Unread mails between programs of one agent whose sending program is remembered. */
 export const mailOriginsMax = 1_000_000
+/** The latest attached programs that are recognised when they connect again. */
+export const programsKnownMax = 10_000
 /** The share of it that one sender may take, so that others always find room. */
 export const mailSenderShare = 0.5
 /** The part of a sender's share that its mail may take while it waits for one before it. */

@@ -80,6 +80,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       drain: (agent as unknown as AgentCore).fabric.drain,
       readWaiting: directReadOf(stream),
       onGreeted: () => isShared && local.programs.noteSharing(),
+      identify: (id) => sender.identify(id),
       onClosed,
       isClosing: () => isClosing,
     })

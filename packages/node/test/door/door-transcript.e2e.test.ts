@@ -56,7 +56,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
 
 /** The transcript has the answer to `hello` that release 0.1 gives. */
 function withoutExtensions(frame: Buffer): Buffer {
-  const text = frame.toString('latin1').replace(/,"extensions":\[[^\]]*\]/, '')
+  const text = frame.toString('latin1').replace(/,"extensions":\[[^\]]*\],"program":"\w+"/, '')
   const shorter = Buffer.from(text, 'latin1')
   shorter.writeUInt32BE(shorter.length - 4)
   return shorter

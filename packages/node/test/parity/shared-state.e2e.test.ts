@@ -235,3 +235,13 @@ test('a second program cannot read a retained topic without a name', limit, asyn
   await scene.agent.topics.retained()
   using _successor = await other.topics.inbox('orders')
 })
+
+test('a program does not get its own mail after a restart of its agent', limit, async () => {
+  await using scene = await office()
+  await scene.agent.mail.send(scene.agent.id, 'json', 'task')
+  using own = scene.agent.mail.inbox()
+  await scene.restart()
+  assert.equal(await own.next({ timeoutMs: 0 }), undefined)
+  await using worker = await attachAgent({ home: scene.home, logger })
+  assert.equal((await worker.mail.inbox().next())?.payload, 'task')
+})

@@ -35,7 +35,7 @@ public final class Agent implements AutoCloseable {
     private Agent(Link link, Process process, Map<String, Object> limits, Path socket) {
         this.process = process;
         try {
-            link.greet(limits);
+            link.greet(limits, "");
         } catch (MyelinException error) {
             awaitExit();
             throw error;

@@ -56,6 +56,8 @@ final class Link {
     volatile boolean hasReaders;
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile String agentId;
+    /** What the agent calls this program. The next link repeats it. */
+    volatile String program = "";
     private final ReadableByteChannel input;
     private final WritableByteChannel output;
     private final BlockingQueue<Frame> writing = new LinkedBlockingQueue<>();
@@ -103,13 +105,14 @@ final class Link {
     }
 
     /** Waits for the answer to hello. If that fails, the link is closed. */
-    void greet(Map<String, Object> limits) {
+    void greet(Map<String, Object> limits, String earlier) {
         Map<String, Object> options = Json.object("version", 1);
         options.putAll(limits);
         try {
-            Frame answer = operate(Frame.of(Frame.HELLO, "", "", options, Frame.EMPTY), null).join();
+            Frame answer = operate(Frame.of(Frame.HELLO, "", earlier, options, Frame.EMPTY), null).join();
             Map<?, ?> greeting = (Map<?, ?>) Json.read(answer.payload());
             agentId = (String) greeting.get("agent");
+            if (greeting.get("program") instanceof String id) program = id;
             isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
             hasReaders = greeting.get("extensions") instanceof List<?> names && names.contains("read");
             openWindow(((Number) greeting.get("windowBytes")).longValue());

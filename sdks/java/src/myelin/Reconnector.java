@@ -181,7 +181,7 @@ final class Reconnector {
         Link link = null;
         while (link == null) {
             if (completes(closed, REDIAL_MS)) return null;
-            link = reporting(this, "the connection", this::redial);
+            link = reporting(this, "the connection", () -> redial(lost.program));
         }
         // First, so that the operations that wait find their handlers.
         restore(link);
@@ -191,13 +191,13 @@ final class Reconnector {
         return link;
     }
 
-    private Link redial() {
+    private Link redial(String program) {
         Link link = Link.dial(socket, executor);
         synchronized (this) {
             newest = link;
         }
         if (closed.isDone()) link.close(closed.join());
-        link.greet(limits);
+        link.greet(limits, program);
         return link;
     }
 

@@ -63,6 +63,7 @@ class Life:
         self._may_launch = socket is None and words is not None
         self._words = words or ()
         self._hello = hello
+        self._program = ""
         self._greeted = greeted
         self.declared: list[Callable[[Link], Awaitable[Linked]]] = []
         """Opens the channels that the agent has after every start."""
@@ -203,7 +204,7 @@ class Life:
     async def _greet(self, link: Link) -> bool:
         """False if the other side ends without a word."""
         try:
-            _, (_, _, payload) = await link.call(f.HELLO, options=self._hello)
+            _, (_, _, payload) = await link.call(f.HELLO, type=self._program, options=self._hello)
         except BaseException as error:
             link.abort()
             if isinstance(error, asyncio.CancelledError):
@@ -216,6 +217,7 @@ class Life:
         greeting = json.loads(bytes(payload))
         link.greeted(greeting["windowBytes"], greeting.get("extensions", ()))
         link.agent = greeting["agent"]
+        self._program = greeting.get("program", "")
         link.failed = _log_failure
         link.closed.add_done_callback(lambda _: self._lost(link, greeting["name"]))
         self._greeted(link, greeting)
