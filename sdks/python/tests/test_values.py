@@ -8,7 +8,6 @@ import importlib.util
 import unittest
 import uuid
 from typing import Any
-from unittest import mock
 
 import myelin
 from myelin import MyelinError, payloads
@@ -73,20 +72,13 @@ class Values(unittest.TestCase):
         for text in ("Paris", "42", "", "NaN", '"so"', '{"a":1}', "[" * 500_000, "a" + payloads._TEXT_MARK):
             self.travels(text, text)
 
-    def test_encoded_json_warns_once_unless_the_program_says_what_it_means(self) -> None:
+    def test_encoded_json_is_text_as_a_str_and_a_value_as_bytes(self) -> None:
         order = '{"item": "tea", "count": 3}'
         self.bob.handle("order", lambda message: [message.value])
-        with mock.patch.object(payloads, "_has_warned", False):
-            with self.assertNoLogs("myelin"):
-                self.travels(myelin.Text(order), order)
-                for text in ("42", "[sic] it is"):
-                    self.travels(text, text)
-                reply = self.alice.request("bob", "order", order.encode())
-                self.assertEqual(reply.value, [{"item": "tea", "count": 3}])
-            with self.assertLogs("myelin") as logged:
-                self.travels(order, order)
-        self.assertEqual(len(logged.output), 1)
-        self.assertIn("myelin.Text(text)", logged.output[0])
+        with self.assertNoLogs("myelin"):
+            self.travels(order, order)
+        reply = self.alice.request("bob", "order", order.encode())
+        self.assertEqual(reply.value, [{"item": "tea", "count": 3}])
 
     def test_only_an_exact_json_string_loses_its_quotes(self) -> None:
         self.assertEqual(payloads.text_of("quote", b'"To be"'), "To be")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import logging
 import re
 from collections.abc import Callable
 from typing import Any, TypeVar
@@ -40,13 +39,6 @@ _JSON_WORD = re.compile(r"[ \t\r\n\ufeff]*(?:-?[0-9][0-9.eE+-]*|true|false|null|
 _OF_BYTES = ("data", "echo")
 
 _to_json = json.JSONEncoder(separators=(",", ":"), default=converted).encode
-_has_warned = False
-
-
-class Text(str):
-    """Text that is meant as text, although it may be a JSON object or array. It is sent without a warning."""
-
-    __slots__ = ()
 
 
 def type_name(name: str) -> str:
@@ -67,8 +59,6 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
         return _naming_field(_to_msgpack, value)
     if isinstance(value, str) and type != "json":
         is_marked = marks_text and type not in _OF_BYTES and _needs_mark(value)
-        if is_marked and not _has_warned and not isinstance(value, Text):
-            _warn_if_encoded(type, value)
         return (value + _TEXT_MARK if is_marked else value).encode()
     if hasattr(value, "__array__"):
         return _to_safetensors({"": value})
@@ -112,19 +102,6 @@ def _is_number(item: Any) -> bool:
 
 def _needs_mark(text: str) -> bool:
     return bool(_JSON_START.match(text) or _JSON_WORD.fullmatch(text)) or text.endswith(_TEXT_MARK)
-
-
-def _warn_if_encoded(type: str, text: str) -> None:
-    """Version 0.2.0 delivered the result of ``json.dumps`` as the value that it encodes."""
-    global _has_warned
-    with contextlib.suppress(ValueError, RecursionError):
-        if isinstance(json.loads(text), (dict, list)):
-            _has_warned = True
-            logging.getLogger("myelin").warning(
-                "a str with encoded JSON is sent as text in a message of type %r; to send the value,"
-                " pass it itself or text.encode(), and to send text, pass myelin.Text(text)",
-                type,
-            )
 
 
 def _to_safetensors(arrays: dict[str, Any]) -> bytes:
