@@ -85,7 +85,7 @@ typedef struct entry {
   frame *first, **last;
   size_t handled; /* without credit for it yet */
   int is_paused, is_ended, is_written;
-  int is_counted;       /* an inbox that counts attempts, and so gets one message at a time */
+  int is_counted;       /* a reader, which gets one message at a time */
   int is_lost;          /* The agent does not have it. */
   reopening *reopening; /* or NULL */
   int64_t room; /* for bytes of a stream to the peer */
@@ -1018,19 +1018,10 @@ void myelin_free(myelin_message *answer) {
   answer->memory = NULL;
 }
 
-/* Whether the object has a member of that name. Unlike myelin_field, this allows a space before the colon. */
-static int has_option(const char *options, const char *quoted) {
-  for (const char *at = options; at != NULL && (at = strstr(at, quoted)) != NULL;) {
-    at += strlen(quoted);
-    if (at[strspn(at, " \t\r\n")] == ':') return 1;
-  }
-  return 0;
-}
-
 static int64_t open_channel(myelin *m, parts p, myelin_callback callback, void *context) {
   int operation = p.operation;
-  int is_counted = operation == READ || (operation == MYELIN_INBOX && has_option(p.options, "\"attemptsMax\""));
-  if (is_counted && !m->has_readers && !m->is_closed)
+  int is_counted = operation == READ || operation == MYELIN_INBOX;
+  if (operation == READ && !m->has_readers && !m->is_closed)
     return fail(m, "DOOR_PROTOCOL", "the agent is too old for this reader; upgrade the command myelin");
   const char *pair = is_counted ? "\"credit\":1" : operation == MYELIN_LISTEN && m->is_recent ? "\"isCancellable\":true" : NULL;
   char *all = NULL;

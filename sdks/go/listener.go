@@ -48,7 +48,7 @@ type Listener struct {
 	handle Handler
 	stream StreamedHandler
 	accept func(*Stream)
-	// countsAttempts is true for a reader whose messages come a bounded number of times.
+	// countsAttempts is true for a reader of mail, a group or a retained topic.
 	countsAttempts bool
 	// outer is closed after this one.
 	outer *Listener
@@ -105,15 +105,12 @@ func (a *Agent) Subscribe(ctx context.Context, topic string, handler Handler, op
 
 // Inbox calls the handler for mail of the types, or for all mail that has no handler. A mail is done
 // when the handler returns nil. With [Refuse] it becomes a dead letter, with any other error it is
-// delivered again. With the option attemptsMax, it works like [Agent.GroupInbox].
+// delivered again. It works like [Agent.GroupInbox], but has no limit of attempts without attemptsMax.
 func (a *Agent) Inbox(ctx context.Context, types []string, handler Handler, options ...Option) (*Listener, error) {
 	if len(types) > 0 {
 		options = append([]Option{With("types", types)}, options...)
 	}
-	if slices.ContainsFunc(options, func(one Option) bool { return one.name == "attemptsMax" }) {
-		return a.read(ctx, &frame{op: opInbox}, handler, options)
-	}
-	return a.listen(ctx, &frame{op: opInbox}, handler, options)
+	return a.read(ctx, &frame{op: opInbox}, handler, options)
 }
 
 // Hear calls the handler for the messages of a group.
@@ -148,7 +145,7 @@ func (l *Listener) open(ctx context.Context, c *connection) (*channel, error) {
 	if l.stream != nil && !c.isRecent {
 		return nil, errOutdated
 	}
-	if l.countsAttempts && !slices.Contains(c.greeting.Extensions, "read") {
+	if f.op == opRead && !slices.Contains(c.greeting.Extensions, "read") {
 		return nil, errNoReaders
 	}
 	if f.op == opListen && c.isRecent {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"slices"
 	"time"
 )
 
@@ -50,7 +49,7 @@ var errNoReaders = &Error{Code: CodeProtocol, Message: "the agent is too old for
 // read asks for one message at a time, because the agent counts each that it hands out as an attempt.
 func (a *Agent) read(ctx context.Context, f *frame, handler Handler, options []Option) (*Listener, error) {
 	listener := &Listener{handle: recovering(handler), countsAttempts: true}
-	return a.openListener(ctx, f, listener, append(slices.Clone(options), With("credit", 1)))
+	return a.openListener(ctx, f, listener, append([]Option{With("credit", 1)}, options...))
 }
 
 func recovering(handler Handler) Handler {
@@ -71,7 +70,7 @@ func (l *Listener) failure(number uint32, err error) *frame {
 	var delay released
 	var known *Error
 	switch {
-	case errors.As(err, &delay) && (l.countsAttempts || l.opening.op == opInbox):
+	case errors.As(err, &delay) && l.countsAttempts:
 		f.options, err = fmt.Sprintf(`{"delayMs":%d}`, time.Duration(delay).Milliseconds()), delay
 	case !l.countsAttempts:
 	case errors.As(err, &known) && known.Code == CodeRefused && known.Kind == "fatal":

@@ -24,9 +24,7 @@ pub struct Answering {
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Source {
     Peers,
-    /// Its messages can be released.
-    Inbox,
-    /// An inbox that counts attempts.
+    /// A reader, which takes one message at a time and can release it.
     Counted,
 }
 
@@ -247,7 +245,7 @@ impl Channel {
 
     fn failure(&self, error: &Error, number: u32) -> Frame {
         let options = match (self.source, error.delay) {
-            (Source::Peers, _) | (Source::Inbox, None) => String::new(),
+            (Source::Peers, _) => String::new(),
             (_, Some(delay)) => format!("{{\"delayMs\":{}}}", delay.as_millis()),
             (Source::Counted, None) => "{\"isFailed\":true}".to_owned(),
         };

@@ -72,7 +72,7 @@ pub fn items(json: &str) -> Vec<&str> {
     found
 }
 
-/// An object with the pairs of another, which may be an empty text, and further ones whose values are JSON.
+/// An object with pairs whose values are JSON, and then those of another, which may be an empty text.
 pub fn object(given: &str, pairs: &[(&str, &str)]) -> Result<String, Error> {
     let invalid =
         |what: &str| Error::new("DOOR_PROTOCOL", &format!("{what} must be one JSON value"));
@@ -83,13 +83,14 @@ pub fn object(given: &str, pairs: &[(&str, &str)]) -> Result<String, Error> {
             "the options must be a JSON object, or empty",
         ));
     }
-    let mut all: Vec<String> = items(given).into_iter().map(str::to_owned).collect();
+    let mut all = Vec::new();
     for (name, value) in pairs {
         if !is_one(value) {
             return Err(invalid(name));
         }
         all.push(format!("\"{name}\":{value}"));
     }
+    all.extend(items(given).into_iter().map(str::to_owned));
     Ok(format!("{{{}}}", all.join(",")))
 }
 
@@ -170,7 +171,7 @@ mod tests {
         assert_eq!(object("{ }", &[("a", "[1,2]")]).unwrap(), r#"{"a":[1,2]}"#);
         assert_eq!(
             object(r#"{"b":1}"#, &[("a", "2")]).unwrap(),
-            r#"{"b":1,"a":2}"#
+            r#"{"a":2,"b":1}"#
         );
         for value in ["", r#"1,"at":"x""#, "1}", "[1", "\"open"] {
             assert!(object("", &[("a", value)]).is_err(), "{value}");

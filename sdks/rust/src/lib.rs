@@ -258,8 +258,8 @@ impl Agent {
         self.listen(Operation::Listen, kind, "", handler)
     }
 
-    /// The same for other channels: `Subscribe` (the type is the topic) and `Inbox`, and for options. With
-    /// `attemptsMax`, the handler of an `Inbox` works like that of a [`Reader`].
+    /// The same for other channels: `Subscribe` (the type is the topic) and `Inbox`, and for options. The
+    /// handler of an `Inbox` works like that of a [`Reader`].
     pub fn listen<F>(
         &self,
         operation: Operation,
@@ -270,18 +270,13 @@ impl Agent {
     where
         F: Fn(&Message) -> Result<Vec<u8>, Error> + Send + 'static,
     {
-        let source = match operation {
-            Operation::Inbox if json::member(options, "attemptsMax").is_some() => {
-                let handler = move |message: &Message| handler(message).map(drop);
-                return Ok(self
-                    .read((frame::INBOX, 0), kind, options, handler)?
-                    .listener);
-            }
-            Operation::Inbox => Source::Inbox,
-            _ => Source::Peers,
-        };
+        if matches!(operation, Operation::Inbox) {
+            let handler = move |message: &Message| handler(message).map(drop);
+            let reader = self.read((frame::INBOX, 0), kind, options, handler)?;
+            return Ok(reader.listener);
+        }
         let (taker_for, options) = (
-            handling::in_order(self.link.is_on(), source, handler),
+            handling::in_order(self.link.is_on(), Source::Peers, handler),
             options.to_owned(),
         );
         self.open(operation as u8, kind, move |link| {

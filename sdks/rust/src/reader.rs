@@ -55,7 +55,7 @@ impl Agent {
         let (ended, source) = (Signal::new(), source.to_owned());
         let ending = Arc::new((name.clone(), ended.clone()));
         let channel = OpenChannel::new(&self.link, name, ended.clone(), move |link| {
-            if !link.has_readers() {
+            if op != frame::INBOX && !link.has_readers() {
                 let reason = "the agent is too old for this reader; upgrade the command myelin";
                 return Err(Error::new("DOOR_PROTOCOL", reason));
             }

@@ -180,8 +180,9 @@ public final class Agent implements AutoCloseable {
 
     /** Handles mail of the types, or all mail without a handler. It is done when the handler returns. */
     public CompletableFuture<Listener> inbox(Handler handler, String... types) {
-        Map<String, Object> options = types.length == 0 ? Map.of() : Map.of("types", List.of(types));
-        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), Messages.ofInbox(links, handler, false, reason -> {}));
+        Map<String, Object> options = Json.object("credit", 1);
+        if (types.length > 0) options.put("types", List.of(types));
+        return listen(Frame.of(Frame.INBOX, "", "", options, EMPTY), Messages.ofInbox(links, handler, reason -> {}));
     }
 
     /** Reads mail with the options types and attemptsMax. */

@@ -22,8 +22,8 @@ final class Messages implements Link.Entry {
     private int handledBytes;
 
     private Messages(Link link, Handler handler, StreamedHandler streamed, Lane messages, Reconnector links,
-            boolean countsAttempts, Consumer<MyelinException> inboxEnded) {
-        this.countsAttempts = countsAttempts;
+            Consumer<MyelinException> inboxEnded) {
+        this.countsAttempts = inboxEnded != null;
         this.inboxEnded = inboxEnded;
         this.streamed = streamed;
         this.link = link;
@@ -37,13 +37,13 @@ final class Messages implements Link.Entry {
     /** Makes the entry of a listener for each link. Its messages keep their order across them. */
     static Function<Link, Link.Entry> of(Reconnector links, Handler handler, StreamedHandler streamed) {
         Lane messages = new Lane(links.executor, 1);
-        return link -> new Messages(link, handler, streamed, messages, links, false, null);
+        return link -> new Messages(link, handler, streamed, messages, links, null);
     }
 
     /** The same for an inbox, whose messages can be released. */
-    static Function<Link, Link.Entry> ofInbox(Reconnector links, Handler handler, boolean countsAttempts, Consumer<MyelinException> ended) {
+    static Function<Link, Link.Entry> ofInbox(Reconnector links, Handler handler, Consumer<MyelinException> ended) {
         Lane messages = new Lane(links.executor, 1);
-        return link -> new Messages(link, handler, null, messages, links, countsAttempts, ended);
+        return link -> new Messages(link, handler, null, messages, links, ended);
     }
 
     @Override

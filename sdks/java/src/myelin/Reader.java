@@ -22,12 +22,11 @@ public final class Reader implements AutoCloseable {
 
     /** If attempts count, it asks for one message at a time, because the agent counts each that it hands out. */
     static CompletableFuture<Reader> open(Reconnector links, int op, int flags, String source, Map<String, Object> options, Handler handler) {
-        boolean countsAttempts = op == Frame.READ || options.containsKey("attemptsMax");
-        String written = Json.write(countsAttempts ? Json.with(options, "credit", 1) : options);
+        String written = Json.write(Json.with(options, "credit", 1));
         Frame opening = new Frame(op, flags, 0, 0, "", source, written, Frame.EMPTY);
         String name = op == Frame.INBOX ? "the inbox" : "the reader of \"" + source + "\"";
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        Function<Link, Link.Entry> entries = Messages.ofInbox(links, handler, countsAttempts, reason -> {
+        Function<Link, Link.Entry> entries = Messages.ofInbox(links, handler, reason -> {
             boolean hasFailed = reason != null && !reason.code().endsWith("_CLOSED");
             if (hasFailed) Logger.getLogger("myelin").severe("the agent has ended " + name + ": " + reason);
             if (hasFailed || !links.isOn()) links.executor.execute(() -> {
@@ -36,7 +35,7 @@ public final class Reader implements AutoCloseable {
             });
         });
         Function<Link, Frame> frames = link -> {
-            if (link.hasReaders || !countsAttempts) return opening;
+            if (link.hasReaders || op != Frame.READ) return opening;
             throw new MyelinException("DOOR_PROTOCOL", "the agent is too old for this reader; upgrade the command myelin", "usage");
         };
         return Channel.open(links, name, frames, entries).thenApply(listener -> new Reader(listener, ended));

@@ -119,10 +119,10 @@ async def open_queue(
     flag: int = 0,
     contracts: Sequence[Contract[Any, Any]] = (),
 ) -> Inbox:
-    terms = {**options, "credit": 1}
+    terms = {"credit": 1, **options}
 
     def open(link: Link, reader: Any) -> Awaitable[object]:
-        if link.is_open and not link.has_readers:
+        if op == f.READ and link.is_open and not link.has_readers:
             message = "the agent is too old for this reader; upgrade the command myelin"
             raise MyelinError("DOOR_PROTOCOL", message, "usage")
         return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
