@@ -11,19 +11,26 @@ export async function* messageLoop(
   recovers = true,
 ): AsyncGenerator<TakenGroupMessage, void, void> {
   using reader = open()
-  const next = () =>
-    reader.next({ signal }).catch((error: unknown) => {
-      if (signal?.aborted !== true) throw error
-    })
+  const stop = (): void => reader[Symbol.dispose]()
   let unconfirmed: string | undefined
-  for (let taken = await next(); taken; taken = await next()) {
-    const key = `${taken.from} ${taken.id}`
-    // It comes again if the agent of an attached program ends before deleting it.
-    if (key !== unconfirmed) yield taken
-    unconfirmed = undefined
-    await taken.ack().catch((error) => {
-      if (error.code !== 'FABRIC_MAIL_ENDED') unconfirmed = key
-      if (!recovers) ignoreEnded(error)
-    })
+  try {
+    if (signal?.aborted) return
+    signal?.addEventListener('abort', stop)
+    for await (const taken of reader) {
+      // A body that aborts the signal still finishes its message.
+      signal?.removeEventListener('abort', stop)
+      const key = `${taken.from} ${taken.id}`
+      // It comes again if the agent of an attached program ends before deleting it.
+      if (key !== unconfirmed) yield taken
+      unconfirmed = undefined
+      await taken.ack().catch((error) => {
+        if (error.code !== 'FABRIC_MAIL_ENDED') unconfirmed = key
+        if (!recovers) ignoreEnded(error)
+      })
+      if (signal?.aborted) return
+      signal?.addEventListener('abort', stop)
+    }
+  } finally {
+    signal?.removeEventListener('abort', stop)
   }
 }
