@@ -21,6 +21,8 @@ export const interruptions = ['failed', 'refused', 'lost', 'handover'] as const 
 export type Interruption = (typeof interruptions)[number]
 
 export interface AttemptRelay {
+  /** Its worker is closing, so no further step may begin. */
+  withdraw(): void
   /** `outcome` is what the attempt reports. It is undefined if the job is no longer this attempt's. */
   abort(reason: unknown, outcome: Outcome | undefined): void
   /** Called once, when nothing is left to report. With a `failure`, the attempt was lost or cancelled. */

@@ -60,6 +60,7 @@ export class Attempt implements LeasedAttempt {
   /** Whether the handler was called, or the backend was told that it would be. */
   #hasBegun = false
   #isHandlerCalled = false
+  #isWithdrawn = false
   #hasSlot = true
   #isOver = false
 
@@ -120,8 +121,14 @@ export class Attempt implements LeasedAttempt {
     this.#abort(reason)
   }
 
-  /** Gives the job back if it has not begun. */
+  /** Gives the job back if it has not begun, and otherwise before its next step. */
   withdraw(): void {
+    this.#isWithdrawn = true
+    this.#giveBack()
+    if (this.#isRunning && this.#aborted === undefined) this.#relay?.withdraw()
+  }
+
+  #giveBack(): void {
     if (!this.#hasBegun) this.interrupt('handover', lostLease(this.id))
   }
 
@@ -152,7 +159,7 @@ export class Attempt implements LeasedAttempt {
     const pace = () => this.#parts.admission.pace(() => void this.#run())
     const { isolation } = this.#lease
     if (isolation === undefined) pace()
-    else if (this.#isLate(isolation.durationMs)) this.withdraw()
+    else if (this.#isLate(isolation.durationMs)) this.#giveBack()
     else {
       this.#hasBegun = true
       // A refusal ends the attempt through `lose`.
@@ -177,7 +184,7 @@ export class Attempt implements LeasedAttempt {
   async #run(): Promise<void> {
     const { clock } = this.#parts
     const { timeLimitMs } = this.#lease
-    if (this.#isLate(0)) this.withdraw()
+    if (this.#isLate(0)) this.#giveBack()
     if (this.#aborted !== undefined) return
     this.#hasBegun = true
     this.#isHandlerCalled = true
@@ -202,6 +209,7 @@ export class Attempt implements LeasedAttempt {
       reports: this.#reports,
       startMs: this.#startMs,
       trace: this.#span.trace,
+      isClosing: () => this.#isWithdrawn,
       sleepDelayMs: () => this.#parts.kept.sleepDelays.of(this.id),
       interrupt: (outcome, reason) => this.interrupt(outcome, reason),
       suspend: (suspension) => {
@@ -218,6 +226,7 @@ export class Attempt implements LeasedAttempt {
         interrupt: (outcome, reason) => this.interrupt(outcome, reason),
         ended,
       })
+      if (this.#isWithdrawn) this.#relay.withdraw()
       return
     }
     const kept = this.#parts.kept.take(this.#lease)

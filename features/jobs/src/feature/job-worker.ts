@@ -10,7 +10,7 @@ export interface JobWorker extends AsyncDisposable {
   /** Rejects if the worker cannot start. With a `version`, it resolves when lower ones get no new jobs, unless the keeper is away. */
   readonly ready: Promise<void>
   /**
-   * Stops taking jobs, and waits for the running ones. Those that still run after `drainMs`, by
+   * Stops taking jobs, and waits for the running ones; a workflow begins no further step. Those that still run after `drainMs`, by
    * default 10 s, are aborted and handed to other workers at no cost in attempts.
    *
    * It rejects with `JOB_INPUT` for a malformed option.

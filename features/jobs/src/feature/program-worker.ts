@@ -183,6 +183,7 @@ export class ProgramWorker {
     const { clock, settings } = this.#call.host
     const run = nextNumber(this.#call.host)
     const relay = new RelayedAttempt(host, {
+      withdrawn: () => this.#say({ kind: 'closing', run }),
       aborted: ({ code, message }, outcome) => {
         this.#say({ kind: 'abort', run, code, message, outcome })
         if (this.#call.signal.aborted) relay.leave()

@@ -16,6 +16,7 @@ import type { LeaseQuery, RelayedLease, RelayReport, relayMethods } from './rela
 type LeaseAnswer = Checked<(typeof relayMethods)['job-lease']['result']>
 
 export interface RelayEvents {
+  withdrawn(): void
   /** Called at the first abort, unless the program has ended the run. */
   aborted(reason: JobError, outcome: Outcome | undefined): void
   /** Called once, when the program has ended the run or has gone. */
@@ -33,6 +34,10 @@ export class RelayedAttempt implements AttemptRelay {
   constructor(host: RelayHost, events: RelayEvents) {
     this.#host = host
     this.#events = events
+  }
+
+  withdraw(): void {
+    this.#events.withdrawn()
   }
 
   /** What the program needs of the lease. `nowMs` is by the monotonic clock. */

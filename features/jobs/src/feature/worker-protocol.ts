@@ -122,7 +122,7 @@ export type WorkNews =
   | { readonly kind: 'ready'; readonly worker: number }
   | GivenJob
   | RelayedLease
-  | { readonly kind: 'news' | 'asleep'; readonly run: number }
+  | { readonly kind: 'news' | 'asleep' | 'closing'; readonly run: number }
   | ({ readonly kind: 'awake'; readonly run: number } & Pick<
       RunningJob,
       'attempt' | 'fence' | 'trace'

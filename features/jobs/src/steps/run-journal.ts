@@ -43,6 +43,8 @@ export interface RunHost {
   /** When the lease arrived, by the monotonic clock. */
   readonly startMs: number
   readonly trace: string | undefined
+  /** Whether its worker is closing. No step begins then, because the close could cut it off. */
+  isClosing(): boolean
   /** Ends the run, whatever its handler catches. So does the next. */
   interrupt(outcome: 'failed' | 'refused', reason: JobError): void
   suspend(suspension: Suspension): void

@@ -150,7 +150,7 @@ export class StepCalls {
       this.remark = last?.message ?? this.remark
       return delay
     }
-    if (step.request.canWait && this.#restartMs <= journal.nowMs)
+    if (step.request.canWait && (this.#restartMs <= journal.nowMs || journal.host.isClosing()))
       return { ...delay, needsRestart: true }
     const { rateLimit, attempts, isCleanUp = false, canWait } = step.request
     const held = canWait && !isCleanUp && journal.heldBack()

@@ -274,3 +274,31 @@ bothWays(
   },
   ['began', 'began', 'ok', 'ok'],
 )
+
+for (const closer of ['agent', 'owner'] as const)
+  bothWays(
+    `when the ${closer} closes, a workflow goes to another worker between two steps`,
+    async (scene) => {
+      const { agent, peer, meet } = scene
+      const events: string[] = []
+      const workAs = (name: string, at: CommonAgent) =>
+        at.jobs.work('order', async (job) => {
+          await job.step('pay', async () => {
+            events.push(`${name} pays`)
+            await eventually(() => scene[closer].closeSignal.aborted)
+            await sleep(200)
+          })
+          await job.step('ship', () => void events.push(`${name} ships`))
+        }).ready
+      await workAs('first', agent)
+      const job = await peer.jobs.submit('order', 1)
+      await eventually(() => events.length > 0)
+      const other = await meet('other')
+      await other.join(await peer.invite())
+      await workAs('second', other)
+      await scene[closer].close()
+      await job.result()
+      return events
+    },
+    ['first pays', 'second ships'],
+  )

@@ -97,7 +97,8 @@ export class AttachedWorker {
           stepless.set(news.run, stop)
           const parts = { ...terms, methods, stop, loss, clock, logger: door.logger }
           void runJob(news, parts).then(() => stepless.delete(news.run))
-        } else if (news.kind === 'abort') {
+        } else if (news.kind === 'closing') attempts.get(news.run)?.withdraw()
+        else if (news.kind === 'abort') {
           const reason = jobError(news.code as JobErrorCode, news.message)
           stepless.get(news.run)?.abort(reason)
           const outcome = interruptions.find((one) => one === news.outcome)
