@@ -126,7 +126,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     summary: 'the reference application on two machines, through three deploys and a reboot',
     ...tool('deploys'),
     needsPackage: true,
-    minutes: 2.5,
+    minutes: 4,
     weight: 2,
   },
   containers: {

@@ -1,9 +1,10 @@
 // Runs examples/research-agent from the packed package on two machines, under load, through three rolling deploys with
-// changed code and new keys, and a reboot. An approver has answered some orders and stays offline. Afterwards no customer
+// changed code and new keys, and a reboot. All settings are defaults, and each stop is a SIGTERM during a charge.
+// An approver has answered some orders and stays offline. Afterwards no customer
 // is charged twice, no job is dead, every order has ended, and a real collector has one trace for each.
 //
 //   npm run lab -- deploys
-//     --unsafe-rename   deploy the renamed step without a version; the run has to fail
+//     --versions   deploy the renamed step with a new version; otherwise the jobs that it stops end after a rollback
 //
 // It needs Linux, with ip and unshare, and the tools from: npm run install:servers -- --build --collector
 // The logs, the charges and the spans of a run that fails are kept.
@@ -25,7 +26,7 @@ import { Site } from './site.ts'
 
 const faultsShownMax = 20
 
-const { values } = parseArgs({ options: { 'unsafe-rename': { type: 'boolean', default: false } } })
+const { values } = parseArgs({ options: { versions: { type: 'boolean', default: false } } })
 const hasLibraries = [libraries.openTelemetry, libraries.instrument].every(existsSync)
 if (skipWithoutTool('otelcol') || !hasLibraries) {
   console.error('tools are missing; run: npm run install:servers -- --build --collector')
@@ -60,7 +61,7 @@ async function play(site: Site): Promise<Outcome> {
   await Promise.all([site.collector.start().printed(/ready/), site.keeper.start().printed(/ready/)])
   const { attachAgent } = await site.library()
   await using front = await attachAgent({ home: JSON.parse(site.myelin('status', '--json')).home })
-  const outcome = await new Run(site, front, say).play(releases(values['unsafe-rename']))
+  const outcome = await new Run(site, front, say).play(releases(values.versions))
   // Programs export their last spans when they stop. They were created after their agents.
   for (const program of site.programs.toReversed()) if (program.isRunning) await program.stop()
   await site.collector.stop()
@@ -68,7 +69,7 @@ async function play(site: Site): Promise<Outcome> {
 }
 
 function check(site: Site, outcome: Outcome): string[] {
-  const { orders, jobs, rebootMs, repeatedCalls, takenOver } = outcome
+  const { orders, jobs, rebootMs, repeatedCalls, takenOver, stopped } = outcome
   const charges = readCharges(site.charges)
   const keys = new Set(charges.map(({ key }) => key))
   const spans = readSpans(site.spans)
@@ -79,6 +80,7 @@ function check(site: Site, outcome: Outcome): string[] {
   console.log(`orders:   ${orders.length}, with ${repeatedCalls} repeated calls of the service`)
   console.log(`jobs:     ${jobs.length}, of which ${unfinished.length} are not done`)
   console.log(`approver: later releases have ended ${takenOver} of its orders`)
+  console.log(`renamed:  ${stopped} jobs have waited for code that fits`)
   console.log(`charges:  ${keys.size}, and ${charges.length - keys.size} calls with a known key`)
   console.log(`traces:   ${traces.length}, of which ${whole.length} have spans of all programs`)
   console.log(`spans:    ${spans.length}`)
@@ -88,6 +90,7 @@ function check(site: Site, outcome: Outcome): string[] {
     ...endFaults(orders),
     ...traceFaults(orders, spans, rebootMs),
     ...(submitted === orders.length ? [] : [`${orders.length} orders have ${submitted} jobs`]),
+    ...(stopped > 0 === values.versions ? [`the renamed step has stopped ${stopped} jobs`] : []),
     ...(takenOver > 0 ? [] : ['no later release has met an answer of the approver']),
   ]
 }

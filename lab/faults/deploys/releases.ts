@@ -30,10 +30,16 @@ export async function charge(customer, key) {
 }
 `
 
-/** With `isUnsafe`, the renamed step gets no version. */
-export function releases(isUnsafe: boolean): readonly [Release, ...Release[]] {
-  const second: Edit[] = [['workflow.ts', 'List ten topics', 'List ten short topics']]
-  const version = isUnsafe ? 1 : 2
+/** The example gives its jobs longer to end than they get by default. */
+const first: readonly Edit[] = [
+  ['worker.ts', 'await worker.close({ drainMs: 30_000 })', ''],
+  ['notes.py', 'drain=30', ''],
+]
+
+/** Only with `hasVersions` does the renamed step get a new version. */
+export function releases(hasVersions: boolean): readonly [Release, ...Release[]] {
+  const second: Edit[] = [...first, ['workflow.ts', 'List ten topics', 'List ten short topics']]
+  const version = hasVersions ? 2 : 1
   const third: Edit[] = [
     ...second,
     ['workflow.ts', "step('charge'", "step('bill'"],
@@ -43,7 +49,7 @@ export function releases(isUnsafe: boolean): readonly [Release, ...Release[]] {
   const last = "return { outcome: 'delivered'"
   const added = `await job.step('archive', () => answer.length)\n  ${last}`
   return [
-    { change: 'the example', version: 1, edits: [] },
+    { change: 'the example', version: 1, edits: first },
     { change: 'a changed step', version: 1, edits: second },
     { change: 'a renamed step', version, edits: third },
     { change: 'an added step', version, edits: [...third, ['workflow.ts', last, added]] },

@@ -26,6 +26,8 @@ export interface Outcome {
   readonly repeatedCalls: number
   /** Of the approver that has left, the orders that a later release has ended. */
   readonly takenOver: number
+  /** The jobs that have waited because the renamed step does not fit their journal. */
+  readonly stopped: number
 }
 
 export class Run {
@@ -35,6 +37,7 @@ export class Run {
   readonly #customers = new Customers()
   /** The releases whose workflow worker is running, the newest last. */
   #deployed: Deployment[] = []
+  #stops = 0
 
   constructor(site: Site, front: AttachedAgent, say: (text: string) => void) {
     this.#site = site
@@ -45,6 +48,7 @@ export class Run {
   async play([first, ...later]: readonly [Release, ...Release[]]): Promise<Outcome> {
     const next = later.map((release, at) => this.#site.prepare(at + 2, release))
     await this.#deploy(this.#site.prepare(1, first))
+    let stopped = 0
     const approved = await this.#approveAndLeave()
     const firstKey = (await (await this.#job(approved[0])).status()).worker
 
@@ -64,6 +68,7 @@ export class Run {
         await setTimeout(calmMs)
         loading.abort()
         await load
+        stopped = await this.#rollBack(next[0] as Deployment)
         await this.#waitForEnds()
         reviewing.abort()
         return rebootMs
@@ -74,7 +79,8 @@ export class Run {
         state === 'done' && worker !== firstKey && approved.some((order) => order.id === id)
       const orders = await this.#readOrders()
       const { repeatedCalls } = this.#customers
-      return { orders, jobs, rebootMs, repeatedCalls, takenOver: jobs.filter(isTakenOver).length }
+      const takenOver = jobs.filter(isTakenOver).length
+      return { orders, jobs, rebootMs, repeatedCalls, takenOver, stopped }
     } finally {
       loading.abort()
       reviewing.abort()
@@ -99,8 +105,10 @@ export class Run {
     await eventually(isServing, { what: 'a new key in each queue', everyMs: 200 })
     await Promise.all([old.service.stop(), old.notes.stop()])
     if (old.version !== fresh.version) return
-    await old.worker.stop()
-    await old.agent.stop()
+    await this.#nextCharge()
+    const isAgentFirst = this.#stops++ % 2 === 0
+    for (const program of isAgentFirst ? [old.agent, old.worker] : [old.worker, old.agent])
+      await program.stop()
     this.#deployed = this.#deployed.filter((one) => one !== old)
   }
 
@@ -173,7 +181,7 @@ export class Run {
 
   /** Kills all processes of both machines in the middle of a charge, and starts the programs before their agents. */
   async #reboot(): Promise<number> {
-    const { charges, keeper } = this.#site
+    const { keeper } = this.#site
     const agents = [keeper, ...this.#deployed.map(({ agent }) => agent)]
     const newest = this.#deployed.at(-1)
     assert.ok(newest !== undefined)
@@ -181,8 +189,7 @@ export class Run {
     const all = [...agents, ...programs]
     for (const { name, isRunning } of all) assert.ok(isRunning, `${name} has ended by itself`)
 
-    const { size } = statSync(charges)
-    await eventually(() => statSync(charges).size > size, { what: 'a charge', everyMs: 10 })
+    await this.#nextCharge()
     await Promise.all(all.map((program) => program.kill()))
     const rebootMs = Date.now()
     this.#say(`${all.length} processes are killed`)
@@ -192,6 +199,31 @@ export class Run {
     await newest.service.printed(/listening/)
     this.#say('both machines are back')
     return rebootMs
+  }
+
+  async #nextCharge(): Promise<void> {
+    const { charges } = this.#site
+    const { size } = statSync(charges)
+    await eventually(() => statSync(charges).size > size, { what: 'a charge', everyMs: 10 })
+  }
+
+  /** When the newest code has ended all jobs that it fits, an earlier release takes the rest. Resolves with their number. */
+  async #rollBack(earlier: Deployment): Promise<number> {
+    if (earlier.worker.isRunning) return 0
+    const isStopped = async ({ id, error }: JobStatus): Promise<boolean> =>
+      error?.startsWith('its code has changed') === true &&
+      (await (await this.#front.jobs.get(id)).history()).some(({ name }) => name === 'charge')
+    const onlyStopped = async (): Promise<readonly JobStatus[] | false> => {
+      const jobs = await this.#list({ queue: 'research' })
+      const open = jobs.filter(({ endedMs }) => endedMs === undefined)
+      return (await Promise.all(open.map(isStopped))).every(Boolean) && open
+    }
+    const terms = { what: 'all jobs that fit', withinMs: 120_000, everyMs: 1000 }
+    const { length } = await eventually(onlyStopped, terms)
+    for (const { worker } of this.#deployed) await worker.stop()
+    for (const program of [earlier.agent, earlier.worker]) program.start()
+    this.#say(`${length} jobs wait for code that fits, so an earlier worker runs again`)
+    return length
   }
 
   /** Returns at the time limit too, so that the checks can name the orders that have not ended. */
