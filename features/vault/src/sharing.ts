@@ -1,6 +1,6 @@
 // What the owners of a vault do: they give and end rights, pass on the ownership, and make data keys.
 
-import { type Clock, hexDecode, type Random } from '@myelin/base'
+import { type Clock, hexDecode, Mutex, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type DataKeys, dataKeyBytes, keyMark } from './batches/data-keys.ts'
 import { VaultError } from './errors.ts'
@@ -44,7 +44,7 @@ const reviewsMax = 64
 
 export class Sharing {
   readonly #parts: SharingParts
-  #isReviewing = false
+  readonly #reviews = new Mutex()
 
   constructor(parts: SharingParts) {
     this.#parts = parts
@@ -116,16 +116,16 @@ export class Sharing {
    * checkpoints. If it fails, the next look at the clock does it.
    */
   async review(): Promise<void> {
+    if (!this.#parts.permissions.hasCoOwners) return
+    // A second caller waits too, because the list that it signs next hides what is left to spare.
+    await this.#reviews.run(() => this.#review())
+  }
+
+  async #review(): Promise<void> {
     const { permissions, signer } = this.#parts
     const isDue = () => permissions.isOwner(signer.agent) && this.#dueGrants().length > 0
-    if (this.#isReviewing || !permissions.hasCoOwners) return
-    this.#isReviewing = true
-    try {
-      for (let left = reviewsMax; left > 0 && isDue(); left -= 1)
-        await this.#write(async () => this.#dueGrants().slice(0, 1))
-    } finally {
-      this.#isReviewing = false
-    }
+    for (let left = reviewsMax; left > 0 && isDue(); left -= 1)
+      await this.#write(async () => this.#dueGrants().slice(0, 1))
   }
 
   #dueGrants(): readonly Grant[] {
