@@ -106,6 +106,26 @@ test('of two owners that remove each other, the earlier one remains at every cop
     assert.deepEqual([vault.owners(), vault.get('after')], [[alice.keys.agent], 1])
 })
 
+test('an owner whose removal all members know erases nothing by removing its remover', async () => {
+  const { alice, bob, carol, dia } = await owned()
+  await carol.vault.set('plan', 'of carol')
+  await sync(alice, bob, carol, dia)
+  await bob.vault.permit(alice.keys.agent, [])
+  await sync(bob, carol, dia)
+  await alice.vault.set('plan', 'of alice')
+  await alice.vault.permit(bob.keys.agent, write)
+  await alice.vault.clean(0)
+  await sync(alice, bob, carol, dia)
+  for (const one of [bob, carol, dia]) assert.equal(one.vault.replica.gaps.number, 0)
+  for (const one of [bob, carol, dia]) {
+    await one.vault.clean(0)
+    assert.deepEqual(
+      [one.vault.owners(), entriesOf(one)],
+      [[bob.keys.agent], [['plan', 'of carol']]],
+    )
+  }
+})
+
 test('a handover needs a reachable reader, and an old backup of the founder cannot undo it', async () => {
   let isConnected = false
   const { alice, bob, carol, open } = await members('handover', undefined, () => isConnected)

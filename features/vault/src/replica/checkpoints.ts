@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import { type BatchHead, readSeen, type SeenBatch, writeSeen } from '../batches/batch.ts'
 import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
 import { isCurrent } from './entries.ts'
-import type { Gaps } from './gaps.ts'
+import type { Gaps, ListSender } from './gaps.ts'
 import type { Logs } from './logs.ts'
 import { storedBatches } from './stored-batches.ts'
 
@@ -43,10 +43,10 @@ export class Checkpoints {
   }
 
   /** Returns false if no owner has signed the list. */
-  take(bytes: Uint8Array, isFromMember?: boolean): boolean {
+  take(bytes: Uint8Array, sender?: ListSender): boolean {
     const { gaps } = this.#parts
     const before = gaps.signed
-    if (!gaps.take(bytes, isFromMember)) return false
+    if (!gaps.take(bytes, sender)) return false
     if (gaps.signed !== before) this.#took()
     return true
   }

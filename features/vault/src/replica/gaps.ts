@@ -35,6 +35,12 @@ export interface GapsParts {
   readonly store: VaultStore
 }
 
+export interface ListSender {
+  readonly isMember: boolean
+  /** Whether this copy would take from the sender what an agent has signed after its removal. */
+  mayBring(signer: AgentId): boolean
+}
+
 export interface Signing {
   readonly nowMs: number
   readonly signer: VaultSigner
@@ -176,13 +182,13 @@ export class Gaps {
    * Takes a list from another copy. Returns false if no owner has ever signed it. One of a former owner
    * is left out, but a member may still have it.
    */
-  take(bytes: Uint8Array, isFromMember = true): boolean {
+  take(bytes: Uint8Array, sender?: ListSender): boolean {
     if (this.#lists.some((known) => equalBytes(known.bytes, bytes))) return true
     const list = this.#read(bytes)
     if (list === undefined) return false
     const signer = agentIdOf(list.signer)
-    if (this.#isOfOwner(list)) this.#keep(list)
-    else if (isFromMember && list.number > (this.#refused.get(signer)?.number ?? 0))
+    if (this.#isOfOwner(list) && !this.#vouchesForItself(list, sender)) this.#keep(list)
+    else if (sender?.isMember !== false && list.number > (this.#refused.get(signer)?.number ?? 0))
       this.#refused.set(signer, list)
     return true
   }
@@ -247,12 +253,25 @@ export class Gaps {
   }
 
   /** Whether its signer is an owner, or will be one when this copy has taken the permits that the list carries. */
-  #isOfOwner(list: SignedGapList): boolean {
+  #isOfOwner(list: SignedGapList, carried?: readonly SignedPermit[]): boolean {
     const [{ permissions }, signer] = [this.#parts, agentIdOf(list.signer)]
     if (permissions.isOwner(signer)) return true
     const joined = new Permissions(permissions.founder)
-    for (const permit of [...permissions.all(), ...this.#permitsOf(list)]) joined.add(permit)
+    for (const permit of [...permissions.all(), ...(carried ?? this.#permitsOf(list))])
+      joined.add(permit)
     return joined.isOwner(signer)
+  }
+
+  /**
+   * Whether a removed owner is one again only by permits of its own. This copy refuses their batches,
+   * and also the changes that replace what the list erases.
+   */
+  #vouchesForItself(list: SignedGapList, sender: ListSender | undefined): boolean {
+    const signer = agentIdOf(list.signer)
+    const isRemoved = this.#parts.permissions.of(signer).some(({ keeps }) => keeps !== undefined)
+    if (!isRemoved || sender === undefined || sender.mayBring(signer)) return false
+    const ofOthers = this.#permitsOf(list).filter(({ by }) => by !== signer)
+    return !this.#isOfOwner(list, ofOthers)
   }
 
   #permitsOf({ vault, checkpoint }: SignedGapList): readonly SignedPermit[] {

@@ -39,7 +39,7 @@ import { Checkpoints } from './checkpoints.ts'
 import { Comparison, type LackedOptions } from './comparison.ts'
 import type { Correction } from './correction.ts'
 import { Entries, type PlacedChange } from './entries.ts'
-import { Gaps } from './gaps.ts'
+import { Gaps, type ListSender } from './gaps.ts'
 import { Journal } from './journal.ts'
 import { Logs, noBatch, predecessorOf, shortened } from './logs.ts'
 import { Merger } from './merger.ts'
@@ -277,8 +277,8 @@ export class Replica {
   }
 
   /** Takes the list of what is gone from another copy. Returns false if no owner has signed it. */
-  takeGaps(bytes: Uint8Array, isFromMember?: boolean): boolean {
-    return this.checkpoints.take(bytes, isFromMember)
+  takeGaps(bytes: Uint8Array, sender?: ListSender): boolean {
+    return this.checkpoints.take(bytes, sender)
   }
 
   /** Call this after an exchange, with the heads of the other copy. */

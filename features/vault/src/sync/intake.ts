@@ -8,6 +8,7 @@ import { isPermits, lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { chainedBatchesMin, endsOfWriterMax } from '../limits.ts'
 import type { VaultStore } from '../ports.ts'
+import type { ListSender } from '../replica/gaps.ts'
 import type { TakeFault, Taken } from '../replica/replica.ts'
 import { isAheadOf } from '../stamp.ts'
 import type { Vault } from '../vault.ts'
@@ -84,7 +85,7 @@ export class Intake {
   ): Promise<ParcelOutcome> {
     const { vault, logger, clock } = this.#parts
     const { heads, keys, batches, gaps, follows } = parcel
-    if (gaps !== undefined && !vault.replica.takeGaps(gaps, this.#isMember(from)))
+    if (gaps !== undefined && !vault.replica.takeGaps(gaps, this.#senderOf(from)))
       this.#refuse(from, 'vault-gaps-refused', 'gaps_signature')
     if (vault.noticeHeads(heads)) logger.log('warn', 'vault-was-restored', { vault: vault.id })
     this.#takeKeysOf(from, keys)
@@ -140,6 +141,14 @@ export class Intake {
     if (replica.logs.endsOfWriter(writer).length < endsOfWriterMax) return false
     this.suspects.note(writer, 'too_many_logs')
     return true
+  }
+
+  /** The same rule for the list of what is gone. */
+  #senderOf(from: AgentId): ListSender {
+    const isMember = this.#isMember(from)
+    const mayBring = (signer: AgentId): boolean =>
+      (isMember && from !== signer) || this.#parts.vault.may(signer, 'write')
+    return { isMember, mayBring }
   }
 
   #isMember(agent: AgentId): boolean {
