@@ -233,8 +233,11 @@ export class History {
       before = state()
       for (const { vault } of team.members) vault.checkClock()
       await setImmediate()
-      for (const { at } of team.members)
-        for (const other of team.members) if (at < other.at) await team.meet(at, other.at)
+      // Every copy begins comparisons now and then, and only that side asks for values that it lacks.
+      for (const { at, vault } of team.members)
+        for (const other of team.members)
+          if (at < other.at || (at > other.at && vault.lack === 'values'))
+            await team.meet(at, other.at)
     }
   }
 
