@@ -126,9 +126,9 @@ export class JobPicker {
     const isPlain =
       entry.state === 'waiting' && entry.queue === this.#consumer.queue && filedLane(entry) === 0
     if (!isPlain || (await lackingRight(found.record, this.#parts)) !== undefined) return false
-    // A worker of a higher version may have just come.
-    await this.#parts.registry.current()
-    return !this.#versions.isOutdated && this.#work.beginOffered(found, terms)
+    // A pick first reads the registry, to which a worker of a higher version may have just come.
+    if (!this.#parts.registry.isCurrent || this.#versions.isOutdated) return false
+    return this.#work.beginOffered(found, terms)
   }
 
   async pick(feed: Feed, count: number, isThorough: boolean): Promise<Rest> {

@@ -112,9 +112,13 @@ export class WorkerRegistry {
     return this.last
   }
 
-  /** Reads the view only if a change was announced shortly before the last one, or since. */
+  /** False if a change was announced shortly before the last view was read, or since. */
+  get isCurrent(): boolean {
+    return this.#readMs > this.changedMs + settleMs
+  }
+
   async current(): Promise<RegistryView> {
-    return this.#readMs > this.changedMs + settleMs ? this.last : await this.view()
+    return this.isCurrent ? this.last : await this.view()
   }
 
   invalidate(): void {
