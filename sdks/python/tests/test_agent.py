@@ -82,6 +82,30 @@ class Pair(unittest.IsolatedAsyncioTestCase):
             self.assertEqual((await reader.__anext__()).buffer, payload)
         await sending
 
+    async def test_close_waits_for_the_body_of_a_loop_and_gives_it_no_further_mail(self):
+        for n in (1, 2):
+            await self.alice.mail("bob", "slow", n, receipt="stored")
+        begun, ended = [], []
+
+        async def read():
+            async for mail in await self.bob.inbox("slow"):
+                begun.append(mail.value)
+                await asyncio.sleep(0.5)
+                ended.append((await self.bob.status())["name"])
+
+        reading = asyncio.ensure_future(read())
+        await soon(lambda: begun)
+        await self.bob.close()
+        self.assertEqual((begun, ended), ([1], ["bob"]))
+        await asyncio.gather(reading, return_exceptions=True)
+        await self.bob.start()
+        with self.assertNoLogs("myelin", "WARNING"):
+            async for mail in await self.bob.inbox("slow"):
+                self.assertEqual((mail.value, mail.attempts), (2, 0))
+                await mail.ack()
+                await self.bob.close()
+                break
+
     async def test_mail_waits_until_it_is_acknowledged(self):
         await self.alice.mail("bob", "letter", {"n": 1})
         await self.alice.mail("bob", "letter", {"n": 2}, receipt="stored", key="two")

@@ -37,6 +37,13 @@ class Readers(unittest.TestCase):
         self.assert_bounded(lambda: self.bob.inbox(attempts_max=2))
         self.assertEqual([letter["reason"] for letter in self.bob.dead_letters.list()], ["handler-failed"])
 
+    def test_a_loop_that_closes_its_agent_does_not_wait_for_itself(self):
+        with Agent() as eve, self.assertNoLogs("myelin", "WARNING"):
+            eve.join(self.ann.invite())
+            self.ann.mail(eve.id, "json", 1)
+            for _ in eve.inbox():
+                eve.close()
+
     def group(self, name):
         ours = self.ann.groups.create(name)
         ours.invite("bob")

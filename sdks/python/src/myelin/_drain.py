@@ -1,4 +1,4 @@
-"""The first phase of closing: the program takes no more messages, and its running handlers end."""
+"""The first phase of closing: the program takes no more messages, and its running handlers and loops end."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ log: logging.Logger = logging.getLogger("myelin")
 
 
 def has_running_handlers(link: Link) -> bool:
-    return any(isinstance(one, Handling) and one.running for one in link.channels)
+    return bool(link.loop_bodies) or any(isinstance(one, Handling) and one.running for one in link.channels)
 
 
-async def drain_handlers(link: Link, seconds: float, caller: asyncio.Task[object] | None) -> None:
+async def drain_handlers(link: Link, seconds: float, caller: object) -> None:
     """Sets the signals of the handlers, and waits for all but ``caller``, which is closing the agent."""
+    link.is_draining = True
     channels = list(link.channels)
     handlings = [one for one in channels if isinstance(one, Handling)]
     closing = MyelinError("FABRIC_CLOSED", "the agent is closing", "recoverable")
@@ -32,7 +33,8 @@ async def drain_handlers(link: Link, seconds: float, caller: asyncio.Task[object
             request.ended(closing)
 
     def running() -> int:
-        return sum(work is not caller for one in handlings for work in one.running)
+        handlers = [work for one in handlings for work in one.running]
+        return sum(work is not caller for work in [*handlers, *link.loop_bodies.values()])
 
     if not await until(lambda: running() == 0, seconds) and seconds > 0:
         log.warning("the agent closes, and %d messages have not been handled", running())

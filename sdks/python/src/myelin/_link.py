@@ -60,6 +60,9 @@ class Link(Connection):
         self.has_gaps = False
         self.has_traces = False
         self.has_readers = False
+        self.is_draining = False
+        self.loop_bodies: dict[int, object] = {}
+        """For each loop over a reader that has a message, the task or thread that runs its body."""
         self.pieces: PieceServer | None = None
         """None unless the agent lets tensors travel in pieces."""
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import threading
 from collections.abc import Awaitable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -82,9 +84,12 @@ class _QueueLoop:
     def __init__(self, queue: Inbox) -> None:
         self._queue = queue
         self._held: Mail | None = None
+        self._bodies = queue.link.loop_bodies
+        self._thread = threading.current_thread()
 
     def _leave(self) -> None:
         held, self._held = self._held, None
+        self._bodies.pop(id(self), None)
         if held is not None:
             # The collector may call this in any thread, and after the event loop has closed.
             with contextlib.suppress(RuntimeError):
@@ -96,19 +101,30 @@ class _QueueLoop:
         return self
 
     async def __anext__(self) -> Mail:
-        self._pass_on()
-        self._held = await self._queue.__anext__()
-        return self._held
+        await self._pass_on()
+        return self._hold(await self._queue.__anext__(), asyncio.current_task())
 
     async def next(self) -> Mail | None:
-        self._pass_on()
-        self._held = await self._queue.next()
-        return self._held
+        await self._pass_on()
+        mail = await self._queue.next()
+        return None if mail is None else self._hold(mail, self._thread)
 
-    def _pass_on(self) -> None:
-        held, self._held = self._held, None
-        if held is not None:
-            self._queue._taken.appendleft((held, 0, 0))
+    def _hold(self, mail: Mail, body: object) -> Mail:
+        self._held, self._bodies = mail, self._queue.link.loop_bodies
+        self._bodies[id(self)] = body
+        return mail
+
+    async def _pass_on(self) -> None:
+        queue, held, self._held = self._queue, self._held, None
+        if held is not None and queue.link.is_draining:
+            # Without its credit, so that the agent sends no further message.
+            with contextlib.suppress(MyelinError):
+                await queue._finish(held, 0, 0)
+        elif held is not None:
+            queue._taken.appendleft((held, 0, 0))
+        self._bodies.pop(id(self), None)
+        while queue.link.is_draining and queue._end is None:
+            await queue._changed.wait()
 
 
 async def open_queue(

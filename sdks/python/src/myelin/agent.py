@@ -167,13 +167,13 @@ class Agent:
         finally:
             await self._end()
 
-    async def _drain(self, seconds: float, awaits_handlers: bool = True) -> None:
-        async def handlers(caller: asyncio.Task[object] | None) -> None:
+    async def _drain(self, seconds: float, awaits_handlers: bool = True, thread: object = None) -> None:
+        async def handlers(caller: object) -> None:
             with contextlib.suppress(MyelinError):
                 if self.jobs._here() or has_running_handlers(self.link):
                     await drain_handlers(self.link, seconds if awaits_handlers else 0, caller)
 
-        await asyncio.gather(handlers(asyncio.current_task()), self.jobs.drain(seconds))
+        await asyncio.gather(handlers(thread or asyncio.current_task()), self.jobs.drain(seconds))
 
     async def _end(self) -> None:
         self.jobs._stop()

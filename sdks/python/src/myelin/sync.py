@@ -165,14 +165,14 @@ class Agent(Twin[asynchronous.Agent]):
             return
         try:
             with contextlib.suppress(NotRunning):
-                self._bridge.run(self._close(drain, _is_in_handler()))
+                self._bridge.run(self._close(drain, threading.current_thread()))
         finally:
             with self._turn:
                 self._bridge.stop()
 
-    async def _close(self, drain: float, is_in_handler: bool) -> None:
+    async def _close(self, drain: float, caller: threading.Thread) -> None:
         try:
-            await self._inner._drain(drain, awaits_handlers=not is_in_handler)
+            await self._inner._drain(drain, awaits_handlers=not _is_handler(caller), thread=caller)
         finally:
             await self._inner._end()
 
@@ -274,5 +274,5 @@ def _hand_over_posts() -> None:
             agent._bridge.submit(settle(agent)).result(_SETTLE_SECONDS)
 
 
-def _is_in_handler() -> bool:
-    return threading.current_thread().name.startswith("myelin-handler")
+def _is_handler(thread: threading.Thread) -> bool:
+    return thread.name.startswith("myelin-handler")
