@@ -43,6 +43,7 @@ const decisions: ReadonlySet<SessionErrorCode> = new Set([
   'SESSION_CERTIFICATE_EXPIRED',
   'SESSION_CERTIFICATE_REVOKED',
   'SESSION_POST_QUANTUM_KEY',
+  'SESSION_KEY_IN_USE',
 ])
 
 const ignore = (): void => {}

@@ -44,10 +44,7 @@ export class SecondRuns {
         event.code === code &&
         !this.#expelled.delete(event.agent)
       )
-        this.#report(
-          'fault',
-          `${event.agent} refuses this agent, because another running one has its key`,
-        )
+        this.#report(`${event.agent} refuses this agent, because another running one has its key`)
     })
   }
 
@@ -63,7 +60,6 @@ export class SecondRuns {
       this.#expelled.add(first.peer.agent)
       second.expel(code)
       this.#report(
-        'warning',
         `a second running agent at ${from} has the key of ${first.peer.agent}, and is refused`,
       )
     }
@@ -79,12 +75,13 @@ export class SecondRuns {
       .finally(() => timer.cancel())
   }
 
-  #report(state: 'warning' | 'fault', says: string): void {
+  /** Not a fault: that would let one peer, or a short overlap in a deploy, make the agent unready. */
+  #report(says: string): void {
     const { clock, logger } = this.#parts
     const hint =
       'stop one of them; on a machine that was cloned, move the home away and run: myelin init'
     if (this.health().length === 0) logger.log('error', 'key-in-use', { reason: says, hint })
-    const line = { about: 'peers', check: 'one-key', state, says, mend: hint }
+    const line = { about: 'peers', check: 'one-key', state: 'warning', says, mend: hint } as const
     this.#last = { atMs: clock.monotonicMs(), line }
   }
 }
