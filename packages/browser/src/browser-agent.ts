@@ -1,11 +1,14 @@
 // An agent in a page, with the names that an agent of Node.js has for the same things.
 
+import { checkOptions } from '@myelin/base/options'
 import {
   type Agent,
   type AgentMail,
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
+  type CloseOptions,
+  closeRules,
   mailOf,
   sessionsOf,
   statsOf,
@@ -17,7 +20,7 @@ import { type JoiningParts, type JoinOptions, join } from './joining.ts'
 
 export interface BrowserAgentParts extends JoiningParts {
   /** Ends the fabric and everything below it. */
-  close(): Promise<void>
+  close(options: CloseOptions): Promise<void>
 }
 
 /** An agent in a page. `createAgent` makes one. */
@@ -117,9 +120,10 @@ export class BrowserAgent implements AsyncDisposable {
     }
   }
 
-  /** Closes all sessions, and gives the home free for another tab. */
-  close(): Promise<void> {
-    this.#closing ??= this.#parts.close()
+  /** Lets handlers end, closes all sessions, and gives the home free for another tab. */
+  close(options: CloseOptions = {}): Promise<void> {
+    checkOptions('close', options, closeRules)
+    this.#closing ??= this.#parts.close(options)
     return this.#closing
   }
 

@@ -4,7 +4,7 @@ import type { Logger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
-import { Fabric } from '@myelin/fabric'
+import { type CloseOptions, Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { Resumptions, type SessionEnvironment, sessionEnvironment } from '@myelin/session'
@@ -58,8 +58,10 @@ export interface PageParts {
   readonly judge: PeerJudge
   readonly logger: Logger
   /** What is added here is called before the fabric closes. */
-  readonly ends: (() => unknown)[]
+  readonly ends: End[]
 }
+
+type End = (closing: CloseOptions) => unknown
 
 /** What differs between a page and an app. */
 export interface Platform {
@@ -98,20 +100,21 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
   platform: Platform,
 ): Promise<BrowserAgent & MembersOf<Features>> {
   // Not every browser has AsyncDisposableStack.
-  const ends: (() => unknown)[] = []
-  const close = async (): Promise<void> => {
+  const ends: End[] = []
+  const close = async (closing: CloseOptions = {}): Promise<void> => {
     const end = ends.pop()
     if (end === undefined) return
     try {
-      await end()
+      await end(closing)
     } finally {
       // The home is given back even if its mail could not be stored.
-      await close()
+      await close(closing)
     }
   }
   try {
     const parts = await openParts(options, platform, ends)
-    const drained = (): Promise<void> => parts.fabric.drain.run(undefined).then(close)
+    const drained = (closing: CloseOptions): Promise<void> =>
+      parts.fabric.drain.run(closing.drainMs).then(() => close(closing))
     const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, clock, close: drained })
     for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
     await agent.rejoin()
@@ -126,7 +129,7 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
 async function openParts(
   options: CreateAgentOptions,
   { openHome, transport }: Platform,
-  ends: (() => unknown)[],
+  ends: End[],
 ): Promise<PageParts> {
   const { name = 'page', logger = exceptionPrinter(clock), policy } = options
   const home = await openHome(options.home, { random, logger })
@@ -158,7 +161,7 @@ async function openParts(
       isShut: (agent) => guard.isBlocked(agent),
     },
   })
-  ends.push(() => fabric.close())
+  ends.push((closing) => fabric.close(closing))
   home.attend?.(fabric.mailbox)
   return { fabric, home, guard, judge, logger, ends }
 }

@@ -62,6 +62,32 @@ test(
   },
 )
 
+test('a page waits for its handlers for as long as its close allows', inChromium, async (t) => {
+  const agent = await openAgent(t, site)
+  agent.handle('json', ({ from }) => void agent.send(from, 'json', 'work').catch(() => {}))
+  const ended = await inPage(
+    await openPage(browser, site),
+    { tokens: `${await agent.invite()} ${await agent.invite()}` },
+    `const ended = []
+    for (const options of [{}, { drainMs: 0 }]) {
+      const agent = await myelin.createAgent({ name: 'tab' + ended.length })
+      const begun = Promise.withResolvers()
+      let hasEnded = false
+      agent.handle('json', async () => {
+        begun.resolve()
+        await new Promise((resolve) => setTimeout(resolve, options.drainMs === 0 ? 9000 : 500))
+        hasEnded = true
+      })
+      await agent.send(await agent.join(tokens.split(' ')[ended.length]), 'json', 'ready')
+      await begun.promise
+      await agent.close(options)
+      ended.push(hasEnded)
+    }
+    return ended`,
+  )
+  assert.deepEqual(ended, [true, false])
+})
+
 test(
   'mail reaches a page that was closed in the meantime, which is the same agent then',
   inChromium,

@@ -31,7 +31,7 @@ export {
   type CircuitOptions,
   type CircuitState,
 } from './connections/circuit-breaker.ts'
-export type { CloseOptions } from './connections/closing.ts'
+export { type CloseOptions, closeRules } from './connections/closing.ts'
 export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
 export type { ConnectOptions } from './connections/dialer.ts'
 export type {

@@ -1,7 +1,7 @@
 // Ends the sessions of an agent that closes, and reports the messages that they could not deliver.
 
 import { type Clock, sleep } from '@myelin/base'
-import { warnOnce } from '@myelin/base/options'
+import { is, type OptionRules, warnOnce } from '@myelin/base/options'
 import { isFeatureType, type MessageTypes } from '@myelin/wire'
 import { FabricError } from '../errors.ts'
 import { closingGraceMs, pacedLookMs } from '../limits.ts'
@@ -20,6 +20,11 @@ export interface CloseOptions {
    * by default, or with `fail` a rejection with `FABRIC_UNDELIVERED`. The agent is closed either way.
    */
   readonly ifUndelivered?: 'warn' | 'fail' | undefined
+}
+
+export const closeRules: OptionRules<CloseOptions> = {
+  drainMs: is.number,
+  ifUndelivered: is.oneOf('warn', 'fail'),
 }
 
 interface Terms extends CloseOptions {

@@ -1,8 +1,7 @@
 // One agent of this process: it holds its fabric and what belongs to it, and closes all of it in the reverse order of opening.
 
 import type { Metrics } from '@myelin/base'
-import { checkOptions, is } from '@myelin/base/options'
-import type { CloseOptions } from '@myelin/fabric'
+import { checkOptions } from '@myelin/base/options'
 import {
   type Agent,
   type AgentMail,
@@ -11,6 +10,8 @@ import {
   type AgentStats,
   type AgentTopics,
   type AgentUdp,
+  type CloseOptions,
+  closeRules,
   Fabric,
   type FabricParts,
   type Handler,
@@ -55,9 +56,6 @@ import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
 import { TopicRecords } from './topic-records.ts'
 import { warnOfUnknownType } from './type-warning.ts'
-
-/** As for the fabric. */
-const drainMsByDefault = 10_000
 
 export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMember> {
   readonly fabric: Fabric
@@ -262,7 +260,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   }
 
   close(options: CloseOptions = {}): Promise<void> {
-    checkOptions('close', options, { drainMs: is.number, ifUndelivered: is.oneOf('warn', 'fail') })
+    checkOptions('close', options, closeRules)
     this.#closeOptions = { ...options, ...this.#closeOptions }
     this.#closing ??= this.#close()
     return this.#closing
@@ -283,7 +281,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     const drainMs = this.#closeOptions?.drainMs
     this.fabric.isCloseLimited = drainMs !== undefined
     await this.fabric.drain.run(drainMs)
-    await this.features.close(drainMs ?? drainMsByDefault)
+    await this.features.close(this.fabric.drain.leftMs)
   }
 
   #nameSearch(): NameSearch {
