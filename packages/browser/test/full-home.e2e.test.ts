@@ -40,7 +40,7 @@ async function openSmallApp(t: TestContext) {
   return app
 }
 
-test('unread mail beyond the quota is refused, and read or dead mail frees its space', {
+test('unread mail beyond the quota is refused, and dead letters keep their space', {
   tags: ['slow'],
 }, async (t) => {
   const [desk, file] = [await openDesk(t), new MemoryFile()]
@@ -56,8 +56,11 @@ test('unread mail beyond the quota is refused, and read or dead mail frees its s
   }
   await desk.mail.send(app.id, 'json', 'last')
   assert.equal((await inbox.next())?.payload, 'last')
+  await assert.rejects(desk.mail.send(app.id, 'json', large, { retries: 0 }), /has no room/)
+  const letters = app.mail.box.deadLetters()
+  assert.equal(letters.length, 4)
+  for (const { number } of letters.slice(2)) await app.mail.box.forget(number)
   await app.close()
-  // Two dead letters are left.
   assert.equal(Math.round((file.bytes?.length ?? 0) / mib), 14)
 })
 

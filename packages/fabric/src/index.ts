@@ -90,6 +90,7 @@ export type { NatReport, NatType } from './holes/nat-type.ts'
 export type { Router } from './holes/port-control.ts'
 export type { PunchWay } from './holes/punch.ts'
 export { unsubscribedMs } from './limits.ts'
+export { isExpiredLetter } from './mailbox/dead-letters.ts'
 export type { MailJudge } from './mailbox/incoming.ts'
 export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
 export {

@@ -1,12 +1,13 @@
-// Bounds the bytes of dead letters, of which the mailbox limits only the number.
+// Bounds the bytes of expired mail, of which the mailbox limits only the number. Other dead letters
+// are never deleted: they take the room of new mail.
 
-import type { DeadLetter } from '@myelin/fabric'
+import { type DeadLetter, isExpiredLetter } from '@myelin/fabric'
 
 /** The numbers of the letters that have to go: again and again, the oldest of the peer with the most bytes. */
 export function lettersBeyond(letters: readonly DeadLetter[], bytesMax: number): number[] {
   const peers = new Map<string, { readonly letters: DeadLetter[]; bytes: number }>()
   let total = 0
-  for (const letter of letters) {
+  for (const letter of letters.filter(isExpiredLetter)) {
     const own = peers.get(letter.peer) ?? { letters: [], bytes: 0 }
     peers.set(letter.peer, own)
     own.letters.push(letter)

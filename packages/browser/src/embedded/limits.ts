@@ -15,7 +15,7 @@ export const mailBounds = {
   inboxBytesMax: 64 * mib,
   outboxBytesMax: 64 * mib,
 } as const
-/** The payloads of all dead letters. */
+/** The payloads of all dead letters of expired mail. */
 export const deadLetterBytesMax = 16 * mib
 /** Read mails that are kept. The latest one holds the cursor through a restart. */
 export const readKeptMax = 1

@@ -36,7 +36,7 @@ export class DeadLetters {
 
   /** `path` is the one that outgoing mail has asked for. */
   bury(letter: Omit<DeadLetter, 'number'>, path?: PathWish): void {
-    if (isExpired(letter) && this.#expiredCount >= expiredLettersMax) this.#deleteOneExpired()
+    if (isExpiredLetter(letter) && this.#expiredCount >= expiredLettersMax) this.#deleteOneExpired()
     const number = this.#store.bury(letter)
     this.#note({ ...letter, number })
     if (!hides(path)) return
@@ -58,7 +58,7 @@ export class DeadLetters {
   take(number: number): DeadLetter | undefined {
     const [letter] = this.#store.deadLetters(number - 1, 1)
     if (letter?.number !== number) return undefined
-    if (isExpired(letter)) this.#deleteExpired(letter.peer, number)
+    if (isExpiredLetter(letter)) this.#deleteExpired(letter.peer, number)
     else {
       this.use[letter.side].count(letter.peer, -1, -letter.mail.payload.length)
       this.#delete(number)
@@ -68,7 +68,7 @@ export class DeadLetters {
 
   #note(letter: DeadLetter): void {
     const { side, peer, number, mail } = letter
-    if (isExpired(letter)) {
+    if (isExpiredLetter(letter)) {
       this.#expired.set(peer, (this.#expired.get(peer) ?? new Set<number>()).add(number))
       this.#expiredCount += 1
     } else this.use[side].count(peer, 1, mail.payload.length)
@@ -94,7 +94,7 @@ export class DeadLetters {
 }
 
 /** Stores keep whole milliseconds, and the answer has to be the same after a restart. */
-function isExpired({ mail, atMs }: Pick<DeadLetter, 'mail' | 'atMs'>): boolean {
+export function isExpiredLetter({ mail, atMs }: Pick<DeadLetter, 'mail' | 'atMs'>): boolean {
   return Math.floor(mail.expiresMs) <= Math.floor(atMs)
 }
 
