@@ -1,13 +1,13 @@
 // What agents of a cluster agree on: values, locks and decisions. Every member has a copy, which
 // depends on nothing but the commands in the log and their origins.
 //
-// The rules have four versions. By the first, members are believed, and the time is the latest that
+// The rules have five versions. By the first, members are believed, and the time is the latest that
 // one of them has told; it is that of Raft. By the second, the author decides what a command may do
 // (authorship.ts), and a lock or vote ends when enough members have seen its time pass (terms.ts). A
 // PBFT cluster changes over for good at the first command after a quorum has shown that it knows the
 // second. So a log of the first version gives the state that it always gave. The third adds lists
 // of grants (grant-lists.ts), in the same way. The fourth adds writes that require a lock
-// (fenced-writes.ts), when all members know it.
+// (fenced-writes.ts), when all members know it. The fifth lets fences jump ahead after a restore.
 
 import { decisionsKept, fenceFloorMax, lostTermMs, termMsMax } from '../limits.ts'
 import type { CommandOrigin, StateMachine } from '../replica/ports.ts'

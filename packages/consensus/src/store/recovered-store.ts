@@ -31,7 +31,7 @@ export interface Recovering {
  * A Raft cluster of one with the values of the store. Locks stay until their time is over, because
  * their owners may still rely on them, and open votes are dropped. So are grants, which Raft cannot guard.
  *
- * Revisions and fences are indexes of the log. They leap over all that the lost members can have
+ * Revisions and fences follow the indexes of the log. They leap over all that the lost members can have
  * given out, and by the clock over those of an earlier recovery from another copy.
  */
 export function recoveredReplica({ id, store, last, wallMs }: Recovering): SavedReplica {
