@@ -1,10 +1,19 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { type TestContext, test as timedTest } from 'node:test'
 import {
   type MessageEvents,
   type MessageSocket,
   MessageStream,
 } from '../src/websocket/message-stream.ts'
+
+let nowMs = 0
+
+/** A stream yields after a time, so a stall of the machine would change the order of its events. */
+const test = (title: string, run: () => void | Promise<void>) =>
+  timedTest(title, (t: TestContext) => {
+    t.mock.method(performance, 'now', () => nowMs)
+    return run()
+  })
 
 /** A socket that does nothing by itself and writes down what it is told. */
 function stage() {
@@ -133,8 +142,7 @@ test('a reader that takes long gives the others a turn', async () => {
   attach()
   await microtasks()
   on(() => {
-    const beganMs = performance.now()
-    while (performance.now() - beganMs < 3);
+    nowMs += 3
   })
   events.message(new Uint8Array(1))
   events.message(new Uint8Array(2))
