@@ -13,7 +13,12 @@ const firstFeatures: readonly string[] = [
 /** Settings and options of the agent itself that came after 0.2.0. */
 export const laterSettings: readonly string[] = ['cipher', 'crypto', 'proxy']
 /** The same for its control methods. */
-export const laterMethods: readonly string[] = ['invite-list', 'invite-withdraw', 'trust-pin']
+export const laterMethods: readonly string[] = [
+  'invite-list',
+  'invite-withdraw',
+  'outbox-cancel',
+  'trust-pin',
+]
 
 export interface Displacement {
   readonly original: AnyFeature
