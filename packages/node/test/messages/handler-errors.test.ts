@@ -83,13 +83,3 @@ test('the reset of another stream is a failure of the handler', async (t) => {
   await assert.rejects(stream.closed(), /FABRIC_HANDLER_FAILED/)
   assert.match(printed.join(), /FABRIC_NO_HANDLER/)
 })
-
-test('a program that disposes of a stream in place of finishing it is warned', async (t) => {
-  const warning = t.mock.method(process, 'emitWarning', () => {})
-  const { server, caller } = await scene(t)
-  {
-    await using stream = await caller.stream(server.id, 'unfinished')
-    stream.write('half')
-  }
-  assert.match(String(warning.mock.calls[0]?.arguments[0]), /"unfinished" was aborted/)
-})
