@@ -48,15 +48,17 @@ test('unread mail beyond the quota is refused, and dead letters keep their space
   t.after(() => app.close())
   await app.join(await desk.invite())
   const large = text(7 * mib)
+  const assertFull = () =>
+    assert.rejects(desk.mail.send(app.id, 'json', large, { retries: 0 }), /has no room/)
   const inbox = app.mail.inbox()
   for (const end of ['ack', 'refuse'] as const) {
     for (let i = 0; i < 4; i += 1) await desk.mail.send(app.id, 'json', large)
-    await assert.rejects(desk.mail.send(app.id, 'json', large, { retries: 0 }), /has no room/)
+    await assertFull()
     for (let i = 0; i < 4; i += 1) await (await inbox.next())?.[end]()
   }
   await desk.mail.send(app.id, 'json', 'last')
   assert.equal((await inbox.next())?.payload, 'last')
-  await assert.rejects(desk.mail.send(app.id, 'json', large, { retries: 0 }), /has no room/)
+  await assertFull()
   const letters = app.mail.box.deadLetters()
   assert.equal(letters.length, 4)
   for (const { number } of letters.slice(2)) await app.mail.box.forget(number)
