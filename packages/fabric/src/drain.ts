@@ -11,6 +11,7 @@ type WorkerClose = (drainMs: number | undefined) => Promise<unknown>
 export class Drain {
   readonly #clock: Clock
   readonly #begun = new AbortController()
+  readonly #over = new AbortController()
   readonly #workers = new Set<WorkerClose>()
   #running = 0
   #idle: (() => void) | undefined
@@ -24,6 +25,11 @@ export class Drain {
   /** Aborts when the drain begins. */
   get signal(): AbortSignal {
     return this.#begun.signal
+  }
+
+  /** Aborts when the drain has ended. Streamed answers get this one, because a signal cuts them off. */
+  get endSignal(): AbortSignal {
+    return this.#over.signal
   }
 
   /** What is left of its time, for the later phases of the close. */
@@ -56,6 +62,7 @@ export class Drain {
     this.#begun.abort(new FabricError('FABRIC_CLOSED', 'the agent is closing'))
     void Promise.allSettled(Array.from(this.#workers, (close) => close(drainMs)))
       .then(() => this.#awaitHandlers())
+      .then(() => this.#over.abort(this.signal.reason))
       .then(resolve)
     return promise
   }

@@ -169,6 +169,7 @@ export type { Audience, BroadcastOutcome, Subject, TellOptions } from './message
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable } from './messages/deliverable.ts'
 export { encodeAnswer } from './messages/deliverable.ts'
+export { HandlerSignals } from './messages/handler-input.ts'
 export type { DispatchCounts } from './messages/handler-runs.ts'
 export type {
   AnswerOf,

@@ -82,6 +82,20 @@ class Pair(unittest.IsolatedAsyncioTestCase):
             self.assertEqual((await reader.__anext__()).buffer, payload)
         await sending
 
+    async def test_close_lets_a_streamed_answer_end(self):
+        async def rows(message):
+            yield 1
+            await asyncio.sleep(0.5)
+            yield message.signal.is_set()
+
+        await self.bob.handle("slow", rows)
+        values, closing = [], None
+        async for part in self.alice.request_stream("bob", "slow", 0):
+            values.append(part.value)
+            closing = closing or asyncio.ensure_future(self.bob.close())
+        await closing
+        self.assertEqual(values, [1, False])
+
     async def test_close_waits_for_the_body_of_a_loop_and_gives_it_no_further_mail(self):
         for n in (1, 2):
             await self.alice.mail("bob", "slow", n, receipt="stored")

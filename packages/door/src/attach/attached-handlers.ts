@@ -3,7 +3,13 @@
 import type { Logger } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
-import { encodeAnswer, FabricError, isStreamOfValues, Refusal } from '@myelin/fabric'
+import {
+  encodeAnswer,
+  FabricError,
+  HandlerSignals,
+  isStreamOfValues,
+  Refusal,
+} from '@myelin/fabric'
 import type { Drain } from '@myelin/fabric/reading'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, frameHeadBytes, op, streamedFlag } from '../protocol/door-frame.ts'
@@ -27,28 +33,26 @@ export class AttachedHandlers {
   readonly #types: MessageTypes
   readonly #logger: Logger
   readonly #drain: Drain
-  readonly #running = new Set<AbortController>()
+  readonly #signals: HandlerSignals
 
   constructor(types: MessageTypes, logger: Logger, drain: Drain) {
     this.#types = types
     this.#logger = logger
     this.#drain = drain
-    drain.signal.addEventListener('abort', () => {
-      for (const stop of this.#running) stop.abort(drain.signal.reason)
-    })
+    this.#signals = new HandlerSignals(clock, drain)
   }
 
   take(link: DoorLink, frame: DoorFrame, handler: AttachedHandler<unknown>): void {
     const stop = new AbortController()
-    this.add(this.#run(link, frame, handler, stop), stop)
+    this.add(this.#run(link, frame, handler, stop), stop, (frame.flags & streamedFlag) !== 0)
   }
 
   /** Lets the drain wait for a handler. The promise must not reject. */
-  add(running: Promise<void>, stop = new AbortController()): void {
-    this.#running.add(stop)
+  add(running: Promise<void>, stop = new AbortController(), isStreamed = false): void {
+    const stops = this.#signals.running(isStreamed).add(stop)
     this.#drain.begin()
     void running.then(() => {
-      this.#running.delete(stop)
+      stops.delete(stop)
       this.#drain.end()
     })
   }

@@ -99,7 +99,7 @@ export class Dispatcher {
   constructor(parts: DispatcherParts) {
     this.#parts = parts
     this.#running = new RunningHandlers(parts.held)
-    this.#signals = new HandlerSignals(parts.clock, parts.drain.signal)
+    this.#signals = new HandlerSignals(parts.clock, parts.drain)
     this.#runs = new HandlerRuns(parts, this.counts, this.#running, this.#signals)
   }
 

@@ -4,23 +4,41 @@
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
+import type { Drain } from '../drain.ts'
 import type { Caller, Deliverable } from './deliverable.ts'
 import type { HandlerInput } from './message.ts'
+
+/** Aborts the controllers that it holds when a signal aborts, with one listener for all. */
+class AbortGroup extends Set<AbortController> {
+  readonly signal: AbortSignal
+
+  constructor(signal: AbortSignal) {
+    super()
+    this.signal = signal
+    signal.addEventListener('abort', () => {
+      for (const controller of this) controller.abort(signal.reason)
+    })
+  }
+}
 
 /** The signals of one agent's handlers. */
 export class HandlerSignals {
   readonly clock: Clock
   /** Messages and mail share this one. */
   readonly closing: AbortSignal
-  /** Those of the requests that are being handled. */
-  readonly running = new Set<AbortController>()
+  readonly #single: AbortGroup
+  readonly #streamed: AbortGroup
 
-  constructor(clock: Clock, closing: AbortSignal) {
+  constructor(clock: Clock, drain: Drain) {
     this.clock = clock
-    this.closing = closing
-    closing.addEventListener('abort', () => {
-      for (const controller of this.running) controller.abort(closing.reason)
-    })
+    this.closing = drain.signal
+    this.#single = new AbortGroup(drain.signal)
+    this.#streamed = new AbortGroup(drain.endSignal)
+  }
+
+  /** Those of the requests that are being handled. */
+  running(isStreamed: boolean): AbortGroup {
+    return isStreamed ? this.#streamed : this.#single
   }
 
   /** Whether a handler has thrown this because the agent is closing. Node.js wraps the reason. */
@@ -72,7 +90,8 @@ export class Input implements HandlerInput {
   /** Called when the handler has ended. It is static, so that handlers do not see it. */
   static finish(input: Input): void {
     input.#isFinished = true
-    if (input.#controller !== undefined) input.#signals.running.delete(input.#controller)
+    if (input.#controller !== undefined)
+      input.#signals.running(input.isStreamed).delete(input.#controller)
   }
 
   get signal(): AbortSignal {
@@ -90,11 +109,11 @@ export class Input implements HandlerInput {
   }
 
   #watch(caller: Caller): AbortController {
-    const { closing, running } = this.#signals
+    const running = this.#signals.running(this.isStreamed)
     const controller = new AbortController()
     const abort = () => controller.abort(caller.reason())
     if (caller.isCancelled) abort()
-    else if (closing.aborted) controller.abort(closing.reason)
+    else if (running.signal.aborted) controller.abort(running.signal.reason)
     else if (!this.#isFinished) {
       running.add(controller)
       caller.watch(abort)

@@ -198,3 +198,18 @@ test('closing lets a running handler answer, and leaves the agent running', asyn
   await assert.rejects(agent.send('alice', 'json', 1), { code: 'FABRIC_CLOSED' })
   await assert.rejects(alice.request(host.id, 'json', 1), { code: 'FABRIC_NO_HANDLER' })
 })
+
+for (const closer of ['agent', 'host'] as const)
+  test(`a streamed answer ends whole while its ${closer} closes`, async () => {
+    await using world = await openAttachedWorld()
+    const { agent, host, alice } = world
+    await agent.handle('json', async function* ({ signal }) {
+      yield 1
+      setImmediate(() => void world[closer].close())
+      await eventually(() => world[closer].closeSignal.aborted)
+      await alice.sessions.ping(host.id)
+      yield signal.aborted
+    }).ready
+    const parts = alice.requestStream(host.id, 'json', 1)
+    assert.deepEqual(await Array.fromAsync(parts, ({ payload }) => payload), [1, false])
+  })

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Refusal, reply } from '@myelin/fabric'
-import { eventually } from '@myelin/testkit'
 import { countWithoutEnd, openPair } from './request-world.ts'
 
 /** The payloads, and then the code of the error if there is one. */
@@ -88,12 +87,23 @@ for (const priority of ['low', 'normal', 'critical'] as const) {
   })
 }
 
-test('a generator that returns because its agent closes gives no clean end', async () => {
+test('a closing agent lets a streamed answer end', async () => {
   await using pair = await openPair()
   pair.worker.handle('json', async function* ({ signal }) {
     yield 1
     void pair.worker.close()
-    await eventually(() => signal.aborted)
+    await pair.caller.sessions.ping(pair.worker.id)
+    yield signal.aborted
+  })
+  assert.deepEqual(await read(pair.caller.requestStream(pair.worker.id, 'json', 0)), [1, false])
+})
+
+test('a generator that returns because its agent closes gives no clean end', async () => {
+  await using pair = await openPair()
+  pair.worker.handle('json', async function* ({ signal }) {
+    yield 1
+    void pair.worker.close({ drainMs: 50 })
+    await new Promise((resolve) => signal.addEventListener('abort', resolve))
   })
   const parts = await read(pair.caller.requestStream(pair.worker.id, 'json', 0))
   assert.deepEqual(parts, [1, 'FABRIC_HANDLER_FAILED'])

@@ -18,7 +18,8 @@ def has_running_handlers(link: Link) -> bool:
 
 
 async def drain_handlers(link: Link, seconds: float, caller: object) -> None:
-    """Sets the signals of the handlers, and waits for all but ``caller``, which is closing the agent."""
+    """Sets the signals of the handlers, and waits for all but ``caller``, which is closing the agent.
+    A signal would cut a streamed answer off, so that gets none before the end."""
     link.is_draining = True
     channels = list(link.channels)
     handlings = [one for one in channels if isinstance(one, Handling)]
@@ -26,9 +27,10 @@ async def drain_handlers(link: Link, seconds: float, caller: object) -> None:
     for handling in handlings:
         link.close_channel(handling.id)
         for message in handling.running.values():
-            message.signal.set(closing)
+            if not message.is_streamed:
+                message.signal.set(closing)
     for request in channels:
-        if isinstance(request, Asked):
+        if isinstance(request, Asked) and not request.is_streamed:
             request.ended(closing)
 
     def running() -> int:

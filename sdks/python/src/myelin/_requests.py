@@ -68,6 +68,7 @@ class Asked:
 
     def __init__(self, link: Link, number: int, message: Message) -> None:
         self.id = number
+        self.is_streamed = message.is_streamed
         self.stop: Callable[[], object] = lambda: None
         """Called when the answer can reach nobody any more."""
         self._link = link
