@@ -56,6 +56,14 @@ test('a reader returns its mail although an earlier delivery was released late',
   await reader.next()
   first?.release()
   reader[Symbol.dispose]()
+  assert.equal((await box.reader().next({ timeoutMs: 0 }))?.attempts, 2)
+})
+
+test('a reader that closes with a mail counts an attempt, and a release does not', async () => {
+  const { box, reader } = await scene()
+  ;(await reader.next())?.release(0)
+  assert.equal((await reader.next())?.attempts, 0)
+  reader[Symbol.dispose]()
   assert.equal((await box.reader().next({ timeoutMs: 0 }))?.attempts, 1)
 })
 

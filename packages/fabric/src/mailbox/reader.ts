@@ -28,8 +28,8 @@ export interface ReaderOptions {
    */
   readonly from?: ((sender: AgentId) => boolean) | undefined
   /**
-   * After so many readers with this option have closed or died with a mail, it is a dead letter. Each
-   * delivery is then written to the disk first. There is no limit by default.
+   * After so many readers have closed or died with a mail, it is a dead letter. Each delivery is
+   * then written to the disk first, so that a crash counts. There is no limit by default.
    */
   readonly attemptsMax?: number | undefined
 }
@@ -125,8 +125,18 @@ class MailSource implements ReaderSource<TakenMail> {
   }
 
   close(): void {
-    for (const given of [...this.#taken.values()]) given.end('full', 0)
+    for (const given of [...this.#taken.values()]) {
+      this.#count(given, true)
+      given.end('full', 0)
+    }
     this.#taken.clear()
+  }
+
+  /** With `attemptsMax`, the delivery was counted in advance. */
+  #count(given: GivenMail, isFailed: boolean): void {
+    const isCounted = this.#options.attemptsMax !== undefined
+    if (isCounted !== isFailed && this.#holds(given))
+      this.#parts.mailDispatcher().count(given.mail.cursor, given.attempts + (isFailed ? 1 : 0))
   }
 
   #holds(given: GivenMail): boolean {
@@ -171,8 +181,7 @@ class MailSource implements ReaderSource<TakenMail> {
         await this.#parts.store.settled()
       },
       release: (delayMs, isFailed) => {
-        const isCounted = this.#options.attemptsMax !== undefined && this.#holds(given)
-        if (isCounted && !isFailed) this.#parts.mailDispatcher().count(cursor, attempts)
+        this.#count(given, isFailed)
         return end('full', delayMs)
       },
     })
