@@ -21,10 +21,9 @@ const goneBack =
   'Jobs that have ended after the backup run again, and later ones are missing. See "myelin job list".'
 const cancelAgain =
   'Before you confirm the restore, cancel each job that has ended since the backup with "myelin job cancel".'
-const laterMissing =
-  'Jobs are as far as the original has them, but later ones that have not ended are missing. See "myelin job list".'
+const carried = 'Jobs are as far as the original has them. See "myelin job list".'
 const unchecked =
-  'No job starts until you confirm the restore, because some go on from steps, checkpoints or retries of the original; if you doubt it, check them with "myelin job show".'
+  'No job starts until you confirm the restore, because some are known only from the original, or go on from its steps, checkpoints or retries; if you doubt it, check them with "myelin job show".'
 
 interface Carried {
   /** The number of jobs that the original lacks, and that had not ended. */
@@ -45,7 +44,7 @@ export async function restoreJobs(restoring: Restoring): Promise<readonly string
   const isHeld = needsConfirmation || restoreHold(original, 'jobs')()
   if (isHeld) restoring.holdJobs()
   const lacking = `Jobs that the original lacks are cancelled (${cancelled}); "myelin job retry" runs one again.`
-  return [laterMissing].concat(cancelled > 0 ? lacking : [], isHeld ? unchecked : [])
+  return [carried].concat(cancelled > 0 ? lacking : [], isHeld ? unchecked : [])
 }
 
 async function withRows<Value>(
@@ -91,7 +90,7 @@ async function carryOver(rows: JobRows, original: JobRows): Promise<Carried> {
 
 function isTaken(rows: JobRows, saved: JobEntry | undefined, later: JobEntry): boolean {
   const parent = later.journal?.parent
-  if (saved === undefined) return parent ? rows.find(parent.id) !== undefined : isEnd(later.state)
+  if (saved === undefined) return parent === undefined || rows.find(parent.id) !== undefined
   const [before, after] = [saved, later].map((one) => JSON.stringify(changingOf(one)))
   return saved.createdMs === later.createdMs && before !== after
 }

@@ -224,6 +224,35 @@ test('a restore runs no child again whose end its parent has in the original', s
   assert.deepEqual(await (await jobs.get(`${parent?.id}`)).result(), [7, 'JOB_CANCELLED'])
 })
 
+test('a restore keeps a later job that has not ended, and holds it', slow, async (t) => {
+  const { bootAtHome, folder } = scene(t)
+  const [original, backup] = [join(folder, 'solo'), join(folder, 'backup')]
+  const first = await bootAtHome('solo')
+  await first.jobs.submit('other')
+  await first.close()
+  cpSync(original, backup, { recursive: true })
+  const charge = t.mock.fn(() => 'paid')
+  const work = ({ jobs }: typeof first) =>
+    jobs.work('q', async (job) => {
+      await job.step('charge', charge)
+      return [job.input, (await job.receive('go')).value]
+    })
+  const second = await bootAtHome('solo')
+  work(second)
+  const input = 'x'.repeat(300_000)
+  const job = await second.jobs.submit('q', input, { idempotencyKey: 'order' })
+  await eventually(async () => (await job.status()).sleep)
+  await second.close()
+  const holdJobs = t.mock.fn()
+  await restoreJobs({ folder: backup, original, holdJobs } as never)
+  assert.equal(holdJobs.mock.callCount(), 1)
+  const restored = await bootAtHome('backup')
+  work(restored)
+  const again = await restored.jobs.submit('q', input, { idempotencyKey: 'order' })
+  await again.send('go', 1)
+  assert.deepEqual([await again.result(), charge.mock.callCount()], [[input, 1], 1])
+})
+
 test('a retry of all dead jobs runs no child whose parent has gone on', slow, async (t) => {
   const agent = await scene(t).boot('solo')
   const { jobs } = agent
