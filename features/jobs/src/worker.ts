@@ -4,6 +4,7 @@
 // trip. What then arrives in excess goes back. Otherwise the sources with waiting jobs take turns.
 
 import { type Timer, withDeadline } from '@myelin/base'
+import { warnOnce } from '@myelin/base/options'
 import { progressBytesPerSecondMin } from '@myelin/base/progress'
 import { Attempt, type AttemptOutcome, type AttemptParts } from './attempt.ts'
 import { AttemptReports } from './attempt-reports.ts'
@@ -156,6 +157,7 @@ export class QueueWorker implements Consumer {
     const { clock } = this.#parts
     let timer = clock.setTimer(drainMs, () => {
       if (isFixed) timer = clock.setTimer(farewellMs, () => this.#farewell.abort())
+      if (!isFixed && !this.#isLeaving && drainMs > 0) this.#warnOfCutOff(drainMs)
       if (isFixed || !this.#isLeaving) this.#drained?.()
     })
     this.#closing ??= this.#close()
@@ -188,6 +190,13 @@ export class QueueWorker implements Consumer {
     for (const source of [...this.#shares.keys()]) source.close()
     for (const attempt of this.#attempts) attempt.lose(closed('worker'))
     this.#parts.waits.watchers.delete(this.#letChildRun)
+  }
+
+  #warnOfCutOff(drainMs: number): void {
+    const running = [...this.#attempts].find(({ ending }) => ending === undefined)
+    if (running === undefined) return
+    const message = `the job ${running.id} still ran ${drainMs / 1000} s after its worker began to close, so its running step or handler will run again; close with a higher drainMs`
+    warnOnce('JOB_CUT_OFF', message)
   }
 
   /** Waits beyond `farewellMs` only while a far backend is connected. */

@@ -94,6 +94,20 @@ test('a worker that closes does not wait for a far keeper that has closed', asyn
   await network.run(Promise.all([alice.close(), bob.close()]), drainMsDefault + 6000)
 })
 
+test('a worker names the job that it cuts off at the default limit', async (t) => {
+  const warning = t.mock.method(process, 'emitWarning', () => {})
+  const { network, bob } = await start(t, narrow)
+  const begun = Promise.withResolvers<void>()
+  const worker = bob.jobs.work('q', ({ signal }) => {
+    begun.resolve()
+    return new Promise((_, reject) => signal.addEventListener('abort', reject))
+  })
+  const job = await bob.jobs.submit('q', 1)
+  await network.run(begun.promise)
+  await network.run(worker.close(), drainMsDefault + 6000)
+  assert.match(String(warning.mock.calls[0]?.arguments[0]), new RegExp(`${job.id} still ran 10 s`))
+})
+
 const count = 400
 const filler = noise(65_536)
 

@@ -164,7 +164,8 @@ export class JournalFit {
     const { terms, host, index } = journal
     this.isEnding = true
     const name = `${questionPrefix}${this.#questions + (this.#isAsking ? 0 : 1)}`
-    const question = `The code of "${terms.queue}" does not fit this job: ${reason}.`
+    const risk = unreached ? ' If it continues, a step that was only renamed runs again.' : ''
+    const question = `The code of "${terms.queue}" does not fit this job: ${reason}.${risk}`
     const choices = unreached === undefined ? ['fail'] : ['continue', 'fail']
     const facts = { queue: terms.queue, job: host.lease.id, reason }
     if (!this.#isAsking) terms.logger.log('warn', 'job-code-changed', facts)
