@@ -8,6 +8,7 @@ const histories = {
   1067: 'a recovery meets a change whose key no member has',
   1306: 'a removed owner brings its own checkpoint',
   1442: 'an accepted checkpoint has built on changes that two permits drop',
+  1481: 'an accepted checkpoint has built on a change whose key no member has',
 }
 
 for (const [seed, what] of Object.entries(histories))

@@ -8,6 +8,7 @@ import type { Permit } from '../rights/permits.ts'
 import type { Copy } from './clean-plan.ts'
 import { countDropped } from './conflicts.ts'
 import { headAt } from './current-cells.ts'
+import { readableHeads } from './recovery.ts'
 
 export function sparingGrants(copy: Copy): readonly Pick<Permit, 'agent' | 'rules' | 'spares'>[] {
   const { replica, permissions } = copy
@@ -26,7 +27,8 @@ export function sparingGrants(copy: Copy): readonly Pick<Permit, 'agent' | 'rule
         .map(({ name }) => name),
     )
     return [...dropped.keys()].flatMap((agent) => {
-      const cuts = heads.filter(({ writer }) => logs.agentOf(writer) === agent)
+      const own = heads.filter(({ writer }) => logs.agentOf(writer) === agent)
+      const cuts = readableHeads(copy, own)
       const rules = permissions.of(agent).at(-1)?.rules ?? []
       const isCutOff = (permit: Permit, cut: SeenBatch) =>
         permissions.cutsOf(permit).every((one) => cutsAfter(one, cut).length === 0) &&
