@@ -69,6 +69,21 @@ test('the linter reads the file of a home from another folder', slow, async () =
   )
 })
 
+test(
+  'a home starts without the file of init, but not if that has named a store',
+  slow,
+  async () => {
+    for (const more of ['', '[mailbox]\nfile = "elsewhere.db"\n']) {
+      const { cwd, run, done } = folder()
+      await done('init')
+      appendFileSync(join(cwd, 'myelin.toml'), more)
+      await done('inbox')
+      rmSync(join(cwd, 'myelin.toml'))
+      assert.equal((await run('inbox')).code === 0, more === '')
+    }
+  },
+)
+
 test('a lost file stops the start, and what it has required can be withdrawn', slow, async () => {
   const { cwd, run, done, start } = folder()
   await done('init')

@@ -6,7 +6,15 @@ import { NodeError } from '@myelin/feature'
 import type { ConfigurationFault } from '../configuration/config-faults.ts'
 import { type ConfigurationFile, mergeConfiguration } from '../configuration/configuration.ts'
 import { withSettings } from '../configuration/setting-paths.ts'
-import { homeOfFile, ownFiles, type PlacedFile, readPlaced, sourceOfFile } from './own-files.ts'
+import {
+  homeOfFile,
+  isNeeded,
+  ownFiles,
+  type PlacedFile,
+  readPlaced,
+  sourceOfFile,
+  withExtent,
+} from './own-files.ts'
 import {
   groupSwitches,
   isRequirement,
@@ -71,9 +79,9 @@ export class HomeRequirements {
     return noted.length > 0 ? noted : this.files
   }
 
-  /** The files of the last start that have been deleted or moved. */
+  /** The files of the last start that it needs, and that have been deleted or moved. */
   get missingFiles(): readonly FileSource[] {
-    return this.#record.files.filter(({ name }) => !existsSync(name))
+    return this.#record.files.filter((file) => isNeeded(file) && !existsSync(file.name))
   }
 
   /** What only the memory of the home supports. */
@@ -140,7 +148,8 @@ export class HomeRequirements {
       (homeOfFile(file) ?? home) === home
     // A start that has its files from the home names no new ones.
     const named = loaded.some((file) => 'folder' in file) ? [] : loaded.filter(isOwn)
-    const files = named.length > 0 ? named.map(sourceOfFile) : this.#record.files
+    const sources = named.length > 0 ? named.map(sourceOfFile) : this.#record.files
+    const files = sources.map((source) => withExtent(source, [...loaded, ...this.files]))
     if (isOwnHome(home)) await writeRecord(home, { files, required })
   }
 

@@ -16,6 +16,8 @@ export interface PlacedFile extends ConfigurationFile {
 }
 
 const homeByDefault = '.myelin'
+/** What `myelin init` writes. None of it says where an agent keeps data outside its home. */
+const firstSettings = ['name', 'home', 'listen', 'peers', 'log', 'shutdown']
 
 /** `myelin.toml` beside the home, unless it is that of another agent, and then the files of the last start. */
 export async function ownFiles(home: string, { files }: SettingsRecord): Promise<PlacedFile[]> {
@@ -45,6 +47,20 @@ export function homeOfFile(file: ConfigurationFile): string | undefined {
 export function sourceOfFile(file: Pick<ConfigurationFile, 'name'> | PlacedFile): FileSource {
   const folder = 'folder' in file ? file.folder : process.cwd()
   return { kind: 'file', name: resolve(file.name), folder }
+}
+
+/** Notes whether the file has further settings, if it is among those that were read. */
+export function withExtent(source: FileSource, read: readonly ConfigurationFile[]): FileSource {
+  const content = read.find(({ name }) => resolve(name) === source.name)?.content
+  if (typeof content !== 'object' || content === null) return source
+  const { hasMore: _, ...plain } = source
+  const hasMore = Object.keys(content).some((key) => !firstSettings.includes(key))
+  return hasMore ? { ...plain, hasMore } : plain
+}
+
+/** Only the file of `myelin init` can go without the risk that the agent opens other stores. */
+export function isNeeded({ name, hasMore }: FileSource): boolean {
+  return hasMore === true || basename(name) !== 'myelin.toml'
 }
 
 /** Undefined if the file does not exist. */

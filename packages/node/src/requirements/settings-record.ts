@@ -14,6 +14,8 @@ export interface FileSource {
   readonly name: string
   /** The folder against which the paths in the file are resolved. */
   readonly folder: string
+  /** Whether a file of the last start had settings beyond those of `myelin init`. */
+  readonly hasMore?: true
 }
 
 /** Where something was said. The name is that of a variable, the path of a program, or a digest of a command line. */
