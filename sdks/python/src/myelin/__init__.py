@@ -23,6 +23,7 @@ from .job import Job, JobEvent, JobStatus, SignedResult
 from .locks import LockLost
 from .messages import Gap, Mail, Message, Publication, TopicGap
 from .neural_comm import NeuralComm, SecureChannel, SwarmNetwork
+from .payloads import Text
 from .records import BroadcastOutcome, DeadLetter, Health, MailReceipt, Peer, TrustEntry
 from .running_job import RunningJob
 from .signals import Signal
@@ -61,6 +62,7 @@ __all__ = [
     "SignedResult",
     "Stream",
     "SwarmNetwork",
+    "Text",
     "Topic",
     "TopicGap",
     "TrustEntry",

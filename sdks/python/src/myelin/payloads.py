@@ -38,6 +38,9 @@ _JSON_START = re.compile(r'[ \t\r\n\ufeff]*(?:["[{]|\Z)')
 _JSON_WORD = re.compile(r"[ \t\r\n\ufeff]*(?:-?[0-9][0-9.eE+-]*|true|false|null|NaN|-?Infinity)[ \t\r\n]*")
 _OF_BYTES = ("data", "echo")
 
+Text = str
+"""A ``str`` always arrives as text, also if it looks like JSON."""
+
 _to_json = json.JSONEncoder(separators=(",", ":"), default=converted).encode
 
 
