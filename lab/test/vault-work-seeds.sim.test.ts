@@ -9,6 +9,7 @@ const histories = {
   1306: 'a removed owner brings its own checkpoint',
   1442: 'an accepted checkpoint has built on changes that two permits drop',
   1481: 'an accepted checkpoint has built on a change whose key no member has',
+  2381: 'an owner cleans while a checkpoint is disputed',
 }
 
 for (const [seed, what] of Object.entries(histories))

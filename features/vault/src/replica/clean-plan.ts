@@ -55,6 +55,7 @@ class Planning {
   readonly #copy: Copy
   readonly #before: number
   readonly #isOwner: boolean
+  readonly #isDisputed: boolean
   readonly #causality: Causality
   readonly #plan = new Map<number, Unneeded>()
   readonly #past: PastEntries
@@ -68,6 +69,7 @@ class Planning {
   constructor(copy: Copy, beforeStamp: number, isOwner: boolean) {
     this.#copy = copy
     this.#isOwner = isOwner
+    this.#isDisputed = copy.replica.gaps.disputed().length > 0
     this.#before = beforeStamp
     this.#causality = new Causality(copy.replica.gaps)
     this.#past = new PastEntries(copy.store, (cell) => this.#release(cell))
@@ -198,9 +200,13 @@ class Planning {
     }
   }
 
-  /** Without a key, a permitted change can look like one that is not. */
+  /**
+   * Without a key, a permitted change can look like one that is not. And a disputed checkpoint may
+   * have erased what it has replaced.
+   */
   #mayCountLater({ writer }: BatchHead): boolean {
     const { logs, neededKey } = this.#copy.replica
+    if (this.#isDisputed) return true
     return (this.#permitted.get(logs.agentOf(writer)) ?? 0) >= this.#before || neededKey.isMissing
   }
 
