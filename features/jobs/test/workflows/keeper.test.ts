@@ -235,7 +235,7 @@ test('a restore keeps a later job that has not ended, and holds it', slow, async
   const work = ({ jobs }: typeof first) =>
     jobs.work('q', async (job) => {
       await job.step('charge', charge)
-      return [job.input, (await job.receive('go')).value]
+      return [job.input, (await job.receive('go'))?.value]
     })
   const second = await bootAtHome('solo')
   work(second)
