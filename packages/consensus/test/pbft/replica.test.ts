@@ -111,7 +111,7 @@ test('two versions agree until three of four members have the later one, which t
   await cluster.stop('c')
   cluster.outdated.delete('c')
   await cluster.start('c')
-  await eventually(() => replica.status.version === 4)
+  await eventually(() => replica.status.version === 5)
   await cluster.put('a', 'key', 0)
   assert.equal(cluster.stores.get('a')?.checksAuthors, true)
 })
