@@ -9,7 +9,7 @@ import { memoryStore } from '@myelin/base/system'
 import { StoreMember } from '@myelin/consensus'
 import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
-import { createAgent } from '@myelin/node'
+import { createAgent, createAgentForTask } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { clusters } from '../../src/feature/index.ts'
 
@@ -24,7 +24,7 @@ test(
     await at('ann').cluster.start(ids)
     await at('ann').cluster.put('key', value)
     utimesSync(join(home('ann'), 'cluster.lock'), 0, 0)
-    await using second = await createAgent({ home: home('ann'), logger: silentLogger })
+    await using second = await createAgentForTask({ home: home('ann'), logger: silentLogger })
     await assert.rejects(second.cluster.put('key', value), /another process has .*cluster open/)
     await assert.rejects(second.cluster.leave({ isForced: true }), /another process/)
     const reading = second.cluster.get('key', { isLocal: true })

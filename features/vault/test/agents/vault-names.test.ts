@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 import { idOf, VaultHomes } from './vault-homes.ts'
 
 const slow = { tags: ['slow'] }
@@ -152,7 +152,11 @@ test(
 test('a second process on a home neither doubles nor deletes a vault', slow, async () => {
   await using homes = new VaultHomes()
   const alice = await homes.start()
-  await using second = await createAgent({ home: homes.home, listen: [], logger: silentLogger })
+  await using second = await createAgentForTask({
+    home: homes.home,
+    listen: [],
+    logger: silentLogger,
+  })
   await second.vault.open('other')
   const { id } = await alice.vault.create('notes')
   await assert.rejects(second.vault.open('notes'), /another process has it open/)
