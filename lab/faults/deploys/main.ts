@@ -1,5 +1,6 @@
 // Runs examples/research-agent from the packed package on two machines, under load, through three rolling deploys with
-// changed code and new keys, and a reboot. All settings are defaults, and each stop is a SIGTERM during a charge.
+// changed code and new keys, and a reboot. All settings are defaults, and each stop is a SIGTERM. From the second deploy
+// on, it meets the worker during a charge.
 // An approver has answered some orders and stays offline. Afterwards no customer
 // is charged twice, no job is dead, every order has ended, and a real collector has one trace for each.
 //

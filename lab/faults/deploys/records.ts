@@ -13,8 +13,9 @@ interface Batch {
   }[]
 }
 
-export function readCharges(file: string): Charge[] {
-  return readLines<Charge>(file)
+/** Each names the folder of the release that has made it. */
+export function readCharges(file: string): (Charge & { readonly folder: string })[] {
+  return readLines(file)
 }
 
 export function readSpans(file: string): Span[] {

@@ -24,7 +24,8 @@ const billing = `import { appendFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 
 export async function charge(customer, key) {
-  appendFileSync(process.env.CHARGES, JSON.stringify({ customer, key, atMs: Date.now() }) + '\\n')
+  const call = { customer, key, atMs: Date.now(), folder: import.meta.dirname }
+  appendFileSync(process.env.CHARGES, JSON.stringify(call) + '\\n')
   await setTimeout(${chargeMs})
   return 'receipt ' + key
 }

@@ -1,12 +1,13 @@
 // The course of a run: an approver that leaves, three deploys and a reboot under load, and the end of all orders.
 
 import assert from 'node:assert/strict'
-import { statSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { eventually } from '@myelin/testkit'
 import type { AttachedAgent, CommonAgent, JobStatus } from 'myelin'
 import type { EndedOrder } from './checks.ts'
 import { Customers, type Order } from './customers.ts'
+import { readCharges } from './records.ts'
 import type { Release } from './releases.ts'
 import type { Deployment, Site } from './site.ts'
 
@@ -105,7 +106,8 @@ export class Run {
     await eventually(isServing, { what: 'a new key in each queue', everyMs: 200 })
     await Promise.all([old.service.stop(), old.notes.stop()])
     if (old.version !== fresh.version) return
-    await this.#nextCharge()
+    // During the first deploy, the queue is paused.
+    if (this.#stops > 0) await this.#nextCharge(old)
     const isAgentFirst = this.#stops++ % 2 === 0
     for (const program of isAgentFirst ? [old.agent, old.worker] : [old.worker, old.agent])
       await program.stop()
@@ -189,7 +191,7 @@ export class Run {
     const all = [...agents, ...programs]
     for (const { name, isRunning } of all) assert.ok(isRunning, `${name} has ended by itself`)
 
-    await this.#nextCharge()
+    await this.#nextCharge(newest)
     await Promise.all(all.map((program) => program.kill()))
     const rebootMs = Date.now()
     this.#say(`${all.length} processes are killed`)
@@ -201,10 +203,11 @@ export class Run {
     return rebootMs
   }
 
-  async #nextCharge(): Promise<void> {
-    const { charges } = this.#site
-    const { size } = statSync(charges)
-    await eventually(() => statSync(charges).size > size, { what: 'a charge', everyMs: 10 })
+  async #nextCharge({ folder }: Deployment): Promise<void> {
+    const count = (): number =>
+      readCharges(this.#site.charges).filter((charge) => charge.folder === folder).length
+    const before = count()
+    await eventually(() => count() > before, { what: `a charge from ${folder}`, everyMs: 10 })
   }
 
   /** When the newest code has ended all jobs that it fits, an earlier release takes the rest. Resolves with their number. */

@@ -19,6 +19,7 @@ export const serviceUrl = `http://${addresses.front}:8080`
 /** What runs of one release. Its workers have an agent with a new key, as on a machine that was replaced. */
 export interface Deployment {
   readonly version: number
+  readonly folder: string
   readonly service: Program
   readonly agent: Program
   readonly worker: Program
@@ -85,6 +86,7 @@ export class Site implements AsyncDisposable {
       this.#program(`${name}-${number}`, host, words, { cwd, service: name })
     return {
       version: release.version,
+      folder: cwd,
       service: program('service', this.#front, [...node, 'service.ts']),
       agent: this.#agent(`back-${number}`, back),
       worker: program('worker', back, [...node, 'worker.ts']),
