@@ -1,4 +1,4 @@
-// Installs Myelin from the address of a repository, and tries it on Node 24 and on this one: a program in JavaScript and
+// Installs Myelin from the address of a repository, and tries it: a program in JavaScript and
 // strict TypeScript, mail, a group, the command. apps/cli/test/package.e2e.test.ts does the same with the tarball.
 //
 //   npm run lab -- try-package
@@ -8,28 +8,19 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import {
-  installBeside,
-  installNode,
-  packageEnvironment,
-} from '@myelin/fixtures/package/package-folder'
+import { installBeside, packageEnvironment } from '@myelin/fixtures/package/package-folder'
 import { tryPackage } from '@myelin/fixtures/package/package-trial'
 import { runTool } from '@myelin/testkit'
 
 const root = resolve(import.meta.dirname, '..')
-const older = await installNode(24)
-assert(older !== undefined, 'Node 24 cannot be had here')
 
 using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-trial-'))
 const startedMs = performance.now()
 await installFromGit(folder.path)
 console.log(`installed in ${((performance.now() - startedMs) / 1000).toFixed(0)} s`)
 await installBeside(folder.path, '@types/node')
-for (const node of [older, process.execPath]) {
-  await tryPackage(folder.path, node)
-  const { stdout } = await runTool(node, ['--version'])
-  console.log(`works on Node ${stdout.trim()}`)
-}
+await tryPackage(folder.path)
+console.log(`works on Node ${process.version}`)
 
 async function installFromGit(project: string): Promise<void> {
   writeFileSync(join(project, 'package.json'), '{ "type": "module" }')

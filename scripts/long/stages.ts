@@ -99,7 +99,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     minutes: 0.3,
   },
   installs: {
-    summary: 'the package, installed from a git URL, on Node.js 24 and 26',
+    summary: 'the package, installed from a git URL',
     ...tool('try-package'),
     inputs: 'code',
     notForChanges:

@@ -104,6 +104,7 @@ test('a page of help fits the terminal but for its examples', async () => {
 
 test('an old Node is refused with the version that is needed', () => {
   assert.match(nodeVersionFault('20.20.2') ?? '', /20\.20\.2 is too old; install Node\.js 26/)
+  assert.match(nodeVersionFault('24.15.0') ?? '', /too old/)
   assert.match(nodeVersionFault('25.9.0') ?? '', /too old/)
   assert.equal(nodeVersionFault('26.0.0'), undefined)
   assert.equal(nodeVersionFault('100.0.0'), undefined)

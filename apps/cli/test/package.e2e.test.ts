@@ -7,7 +7,6 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import {
   installBeside,
-  installNode,
   installPackage,
   packageEnvironment,
 } from '@myelin/fixtures/package/package-folder'
@@ -40,9 +39,6 @@ test('the package installs from its tarball, and program and command run', {
   checkInstalledLinks(folder)
   await checkHovers(folder)
   await tryPackage(folder)
-  const older = await installNode(24)
-  if (older !== undefined) await tryPackage(folder, older)
-  else t.diagnostic('Node 24 cannot be had here')
 })
 
 test('npm runs the command of a checkout in the folder where it was called', async (t) => {

@@ -17,7 +17,7 @@ const roomBytes = 256 * mib
 /** With a memory limit, garbage may take this part of what the process has left, but at least this much. */
 const leftPart = 1 / 4
 const roomBytesMin = 8 * mib
-/** In the V8 of Node.js 24, the same flag lets payloads grow by gigabytes. */
+/** In another version of V8, the same flag has let payloads grow by gigabytes. */
 const canJoinLimits = process.versions.v8.startsWith('14.6.')
 
 /**
