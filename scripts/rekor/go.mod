@@ -1,6 +1,6 @@
 module myelin/rekor
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/sigstore/rekor-tiles/v2/cmd/rekor-server/posix
 

@@ -1,4 +1,4 @@
-CFLAGS = -std=c99 -Wall -Wextra -pedantic -O2
+CFLAGS = -std=c23 -Wall -Wextra -pedantic -O2
 
 libmyelin.a: myelin.o myelin_jobs.o
 	$(AR) rcs $@ $^
@@ -9,7 +9,7 @@ myelin_jobs.o: myelin_jobs.c myelin_jobs.h myelin.h
 # For myelin_embed. "npm run embed" writes the sources in these two folders, and then makes this library.
 BUILD = build
 ENGINE = $(BUILD)/quickjs
-EMBED_FLAGS = -std=gnu11 -O2 -fPIC -DNDEBUG
+EMBED_FLAGS = -std=gnu23 -O2 -fPIC -DNDEBUG
 
 $(BUILD)/libmyelin_embed.a: $(BUILD)/myelin.o $(BUILD)/myelin_embed.o $(BUILD)/posix_host.o $(BUILD)/myelin_agent.o \
 		$(ENGINE)/quickjs.o $(ENGINE)/dtoa.o $(ENGINE)/libregexp.o $(ENGINE)/libunicode.o

@@ -1,7 +1,7 @@
 /* Agents for programs in C, C++ and languages that can call C.
  *
  * The work is done by an agent in another process, the command `myelin`. This file and myelin.c talk to it.
- * They need C99 and POSIX, and no other library. With myelin_embed, the agent runs inside the program instead.
+ * They need C23 and POSIX, and no other library. With myelin_embed, the agent runs inside the program instead.
  *
  * Functions that return an int return 0 or more, or -1; myelin_code and myelin_reason then tell why. A
  * connection belongs to one thread at a time; several threads use a connection each. Texts are UTF-8. */

@@ -15,7 +15,7 @@ verifies('R054', 'R249')
 const folder = resolve(import.meta.dirname, '..')
 const built = resolve(folder, '../../dist/sdks')
 mkdirSync(built, { recursive: true })
-const strict = ['cc', '-std=c99', '-Wall', '-Wextra', '-pedantic', '-Werror', '-g']
+const strict = ['cc', '-std=c23', '-Wall', '-Wextra', '-pedantic', '-Werror', '-g']
 const skip = missingTools(['cc', 'make'])
 
 test('the example of the C package compiles and connects as written', { skip }, () =>

@@ -21,7 +21,7 @@ const sdks = join(root, 'sdks')
 export const compilers: Readonly<Partial<Record<Language, Compiler>>> = {
   c: {
     program: 'cc',
-    words: ['-std=c99', '-Wall', '-Werror', `-I${sdks}/c`, '-c'],
+    words: ['-std=c23', '-Wall', '-Werror', `-I${sdks}/c`, '-c'],
     around: (statements) =>
       `#include <stdio.h>\n#include "myelin.h"\nint main(void) {\n${statements}}\n`,
     files: (code) => ({ 'sample.c': code }),
@@ -35,7 +35,7 @@ export const compilers: Readonly<Partial<Record<Language, Compiler>>> = {
       return `package sample\n${imports}func Run(ctx context.Context) error {\n${statements}return nil\n}\n`
     },
     files: (code) => ({
-      'go.mod': `module sample\ngo 1.21\nrequire myelin v0.0.0\nreplace myelin => "${sdks}/go"\n`,
+      'go.mod': `module sample\ngo 1.27\nrequire myelin v0.0.0\nreplace myelin => "${sdks}/go"\n`,
       'sample.go': code,
     }),
   },
@@ -54,7 +54,7 @@ export const compilers: Readonly<Partial<Record<Language, Compiler>>> = {
       `use myelin::*;\nuse std::time::*;\nfn main() -> Result<(), Error> {\n${statements}Ok(())\n}\n`,
     files: (code) => ({
       'src/main.rs': code,
-      'Cargo.toml': `[package]\nname = "sample"\nversion = "0.0.0"\nedition = "2021"\n[dependencies]\nmyelin = { path = "${sdks}/rust" }\n`,
+      'Cargo.toml': `[package]\nname = "sample"\nversion = "0.0.0"\nedition = "2024"\n[dependencies]\nmyelin = { path = "${sdks}/rust" }\n`,
     }),
   },
 }

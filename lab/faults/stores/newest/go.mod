@@ -1,6 +1,6 @@
 module newest-stores
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/antithesishq/antithesis-sdk-go v0.9.0-default-no-op // indirect

@@ -1,6 +1,6 @@
 module myelin/quic-go-peer
 
-go 1.26.6
+go 1.27.0
 
 require github.com/quic-go/quic-go v0.64.1
 

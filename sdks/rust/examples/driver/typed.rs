@@ -11,10 +11,12 @@ pub struct Typed {
 
 /// Parameters with these fields, and the defaults of all others.
 macro_rules! with {
-    ($params:ident { $($field:ident: $value:expr),* }) => {{
-        #[allow(clippy::needless_update)]
-        &$params { $($field: $value.into(),)* ..Default::default() }
-    }};
+    ($params:ident { $($field:ident: $value:expr),* }) => {
+        &{
+            #[allow(clippy::needless_update)]
+            $params { $($field: $value.into(),)* ..Default::default() }
+        }
+    };
 }
 
 impl Typed {
