@@ -9,6 +9,8 @@ import { ownNetwork } from './own-network.ts'
 import { type Tool, toolGroups, tools } from './tools.ts'
 
 const root = join(import.meta.dirname, '..')
+// So that pyenv follows .python-version in temporary folders too.
+process.env.PYENV_DIR = root
 
 const [name, ...words] = process.argv.slice(2)
 const tool = tools.get(name ?? '')

@@ -10,6 +10,8 @@ import { isEndToEnd } from './test/tiers.ts'
 import { recordTimes } from './test/times.ts'
 
 process.chdir(resolve(import.meta.dirname, '..'))
+// So that pyenv follows .python-version in temporary folders too.
+process.env.PYENV_DIR = process.cwd()
 const run = readCommandLine()
 const { tier, words, plan, workers, rounds, isWhole, hasChecks } = run
 const tests = new TestRun(plan.batches, run.seed)

@@ -22,8 +22,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
-      # Debian 12, with a Python that pip may install into.
-      image: python:3.11-bookworm
+      # Debian 13, with a Python that pip may install into.
+      image: python:3.14-trixie
       # Tests create network namespaces and TUN devices, and expect orphaned processes to be reaped.
       options: --privileged --init
     env:
@@ -46,7 +46,7 @@ jobs:
         with:
           init-shell: none
       - name: Install Java and Maven
-        run: apt-get update && apt-get install --yes --no-install-recommends default-jdk-headless maven
+        run: apt-get update && apt-get install --yes --no-install-recommends openjdk-25-jdk-headless maven
       - name: Fetch the test suites
         env:
           TEST_SUITES_URL: ${{ secrets.TEST_SUITES_URL }}

@@ -23,7 +23,7 @@ const probe = `import torch, transformers
 from huggingface_hub import hf_hub_download
 hf_hub_download("HuggingFaceTB/SmolLM2-135M-Instruct", "model.safetensors", local_files_only=True)
 `
-const skip = skipWithoutOwnNetwork || (python === '' && 'Python 3.11 or later is not installed')
+const skip = skipWithoutOwnNetwork || (python === '' && 'Python 3.14 or later is not installed')
 const hasModel = () =>
   spawnSync(python, ['-c', probe], { timeout: patientMs(120_000) }).status === 0
 

@@ -46,7 +46,7 @@ console.log((await response.json()).id)`
 
 const skip =
   skipWithoutOwnNetwork ||
-  (python === '' && 'Python 3.11 or later is not installed') ||
+  (python === '' && 'Python 3.14 or later is not installed') ||
   (spawnSync(python, ['-c', 'import pydantic']).status !== 0 && 'Python lacks Pydantic')
 
 test('no stored model call is made twice, whichever process is killed', {

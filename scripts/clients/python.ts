@@ -25,8 +25,7 @@ export function* pythonFiles(services: readonly Service[]): Files {
     fileOf(
       head('The results of ``agent.methods``, and the parts of its parameters.'),
       future,
-      ['from typing import TYPE_CHECKING, Any, Literal, TypedDict'],
-      ['if TYPE_CHECKING:', `${indent}from typing_extensions import NotRequired`],
+      ['from typing import Any, Literal, NotRequired, TypedDict'],
       ...services.flatMap((one) => one.structs).map(dictOf),
     ),
   ]

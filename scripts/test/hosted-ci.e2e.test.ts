@@ -33,9 +33,9 @@ test('one schedule of the nightly workflow starts the weekly run, and the other 
 
 /** The programs that a line of the workflow brings. */
 const fromWorkflow: Readonly<Record<string, readonly string[]>> = {
-  'image: python:3.11-bookworm': ['cc', 'curl', 'git', 'make', 'python3', 'sha256sum', 'timeout'],
+  'image: python:3.14-trixie': ['cc', 'curl', 'git', 'make', 'python3', 'sha256sum', 'timeout'],
   'actions/setup-go': ['go'],
-  'default-jdk-headless': ['java'],
+  'openjdk-25-jdk-headless': ['java'],
 }
 
 test('the nightly job installs each program without which a test would be skipped', () => {

@@ -10,7 +10,7 @@ import { lintersPython } from '../../../scripts/programs/linters.ts'
 
 const folder = resolve(import.meta.dirname, '..')
 const root = resolve(folder, '../..')
-const skip = !existsSync(lintersPython) && 'ruff and mypy need Python 3.11 with venv, and PyPI'
+const skip = !existsSync(lintersPython) && 'ruff and mypy need Python 3.14 with venv, and PyPI'
 
 test('ruff check finds nothing', { skip }, () => findsNothing(root, 'ruff', 'check', '--no-cache'))
 

@@ -26,7 +26,7 @@ function skipWithout(...words: readonly [string, ...string[]]): string | false {
   return isThere ? false : `"${words.join(' ')}" fails here`
 }
 
-export const skip = skipWithout('python3', '-c', 'import sys; assert sys.version_info >= (3, 11)')
+export const skip = skipWithout('python3', '-c', 'import sys; assert sys.version_info >= (3, 14)')
 
 async function python(words: readonly string[]): Promise<string> {
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'myelin-python-'))

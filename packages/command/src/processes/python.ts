@@ -57,7 +57,7 @@ export async function findPython(written: string | undefined, own: Environment):
   } catch {
     // The advice is the same for each cause.
   }
-  const advice = 'install Python 3.10 or later, or name its path with --python'
+  const advice = 'install Python 3.14 or later, or name its path with --python'
   throw new CliError('CLI_INPUT', `there is no Python "${printable(python)}" to run; ${advice}`)
 }
 

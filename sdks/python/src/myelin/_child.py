@@ -102,5 +102,5 @@ def _read_line(line: str) -> tuple[int, str]:
         about = {key: value for key, value in entry.items() if key not in ("time", "level", "event")}
         text = " ".join([entry["event"], *(f"{key}={value}" for key, value in about.items())])
         return getattr(logging, level, logging.DEBUG), text
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except ValueError, KeyError, TypeError, AttributeError:
         return logging.WARNING, line

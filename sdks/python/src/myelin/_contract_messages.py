@@ -92,7 +92,7 @@ def _encoded(contract: Contract[Any, Any], side: Side, value: Any) -> Any:
 def _parse(contract: Contract[Any, Any], side: Side, message: Message) -> None:
     try:
         value = message.value if message.buffer else None
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise contract._misfit(side, "it is not JSON") from None
     vars(message)["value"] = contract._parse(side, value)
 

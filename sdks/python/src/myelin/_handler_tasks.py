@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
-from ._task_graph import Task, Timeout, awaited_by, context_of, held_by, is_in_as_completed, timeouts_of
+from ._task_graph import Task, Timeout, awaited_by, held_by, is_in_as_completed, timeouts_of
 from ._threads import running_loop
 
 Awaited = TypeVar("Awaited")
@@ -120,6 +120,6 @@ class HandlerTasks:
 
     def _beside(self, task: Task) -> list[Task]:
         """The tasks of its loop that the same handler has begun."""
-        owner = context_of(task).get(_owner)
+        owner = task.get_context().get(_owner)
         tasks = (one for one in asyncio.all_tasks(task.get_loop()) if one.get_coro() not in self._bare)
-        return [one for one in tasks if context_of(one).get(_owner) is owner]
+        return [one for one in tasks if one.get_context().get(_owner) is owner]

@@ -37,7 +37,7 @@ class Lease:
                 asked, jumped = self._now(), self._jumped
                 try:
                     remaining = await asyncio.wait_for(ask(), _DOUBT if self.is_in_doubt else _LOOK)
-                except (MyelinError, asyncio.TimeoutError):
+                except MyelinError, asyncio.TimeoutError:
                     # A question from before the jump has not had its time.
                     if self.is_in_doubt and jumped == self._jumped:
                         return

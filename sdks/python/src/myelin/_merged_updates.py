@@ -12,7 +12,7 @@ try:
     from pycrdt import Doc, get_state, get_update, merge_updates
 except ImportError as error:
     raise ImportError(
-        "documents need Python 3.11 and the package pycrdt; run: pip install 'pycrdt>=0.14.13,<0.15'",
+        "documents need the package pycrdt; run: pip install 'pycrdt>=0.14.13,<0.15'",
         name="pycrdt",
     ) from error
 

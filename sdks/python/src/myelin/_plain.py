@@ -48,7 +48,7 @@ def refused_field(value: Any, encode: Callable[[Any], object]) -> str:
         for step, field in _fields_of(value):
             try:
                 encode(field)
-            except (TypeError, ValueError, OverflowError, RecursionError):
+            except TypeError, ValueError, OverflowError, RecursionError:
                 path, value = path + step, field
                 break
     return path and f" at {path.removeprefix('.')}"

@@ -57,7 +57,7 @@ class SocketTransport(asyncio.WriteTransport):
         if not self._unsent:
             try:
                 sent = self._socket.send(data)
-            except (BlockingIOError, InterruptedError):
+            except BlockingIOError, InterruptedError:
                 pass
             except OSError:
                 self._stop_writing()
@@ -96,7 +96,7 @@ class SocketTransport(asyncio.WriteTransport):
         unsent = self._unsent
         try:
             sent = self._socket.sendmsg(islice(unsent, _PARTS_MAX))
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             return
         except OSError:
             self._stop_writing()
@@ -138,7 +138,7 @@ class SocketTransport(asyncio.WriteTransport):
         try:
             data = self._socket.recv(_READ_BYTES) if room is None else b""
             count = len(data) if room is None else self._socket.recv_into(room)
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             return
         except OSError as error:
             self._lose(error)

@@ -50,8 +50,8 @@ class Call:
 
     @property
     def is_unwanted(self) -> bool:
-        """The same for a step that may be running. Python 3.10 does not count the calls of ``cancel``."""
-        return self.is_cancelled or getattr(self.task, "cancelling", int)() > 0
+        """The same for a step that may be running."""
+        return self.is_cancelled or (self.task is not None and self.task.cancelling() > 0)
 
     def next_answer(self) -> asyncio.Future[dict[str, Any]]:
         self.waiter = asyncio.wrap_future(self.answer)

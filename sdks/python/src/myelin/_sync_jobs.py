@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Generator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Unpack
 
 from . import job, jobs, workers
 from ._attempt import JobHandler, current
@@ -19,8 +19,6 @@ from .jobs import Function, WorkOptions
 from .signals import Signal
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
     from .sync import Agent
 
 

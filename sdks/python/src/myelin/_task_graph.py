@@ -8,20 +8,15 @@ from __future__ import annotations
 
 import asyncio
 import gc
-import sys
 from collections.abc import Callable, Iterable, Iterator
-from contextvars import Context
 from dataclasses import dataclass
-from types import AsyncGeneratorType, CoroutineType, FrameType, FunctionType, GeneratorType, MethodType
+from types import AsyncGeneratorType, CoroutineType, FrameType, FunctionType, GeneratorType
 from typing import Any, Literal, TypeAlias
 
 Task: TypeAlias = "asyncio.Task[Any]"
 OutsideWait: TypeAlias = Literal["asyncio", "library", "lock", "event"]
 """A timer, thread or I/O of asyncio, a future of other code, a lock or semaphore, or an event or queue."""
 
-# Python 3.10 has neither.
-_GROUP: Any = getattr(asyncio, "TaskGroup", ())
-_TIMEOUT: Any = getattr(asyncio, "Timeout", ())
 _TIMED_CODES = (asyncio.wait.__code__, asyncio.wait_for.__code__)
 _ANYIO = "anyio._backends._asyncio"
 # What ``await`` makes of a future or a generator. These types have no public names.
@@ -38,12 +33,6 @@ class Timeout:
     """Those that it would stop waiting for, including its owner."""
     wait: dict[str, Any] | None
     """For ``asyncio.wait``, the variables of the coroutine in which it waits."""
-
-
-def context_of(task: Task) -> Context:
-    if sys.version_info >= (3, 12):
-        return task.get_context()
-    return next((one for one in gc.get_referents(task) if isinstance(one, Context)), Context())
 
 
 def awaited_by(task: Task) -> set[Task]:
@@ -134,7 +123,7 @@ def _awaited(one: Any) -> Iterable[Any]:
         # Only a callback links the future of ``shield`` with its task.
         is_of_asyncio = one.__module__ == "asyncio.tasks"
         return gc.get_referents(*one.__closure__ or ()) if is_of_asyncio else ()
-    is_open = isinstance(one, (list, set, tuple, dict, _GROUP)) or _is_wrapper(one)
+    is_open = isinstance(one, (list, set, tuple, dict, asyncio.TaskGroup)) or _is_wrapper(one)
     return gc.get_referents(one) if is_open else ()
 
 
@@ -143,7 +132,7 @@ def _held(one: Any) -> Iterator[Any]:
     if (frame := _suspension(one)[0]) is not None:
         for value in frame.f_locals.values():
             items = gc.get_referents(value) if isinstance(value, (list, set, tuple, dict)) else [value]
-            yield from (item for item in items if isinstance(item, (asyncio.Future, _GROUP)))
+            yield from (item for item in items if isinstance(item, (asyncio.Future, asyncio.TaskGroup)))
 
 
 def _has_timeout(one: Any) -> bool:
@@ -152,9 +141,8 @@ def _has_timeout(one: Any) -> bool:
         return False
     if frame.f_code in _TIMED_CODES:
         return frame.f_locals["timeout"] is not None
-    # Inside ``async with``, a frame keeps the method that ends the block. From Python 3.14 it is unbound.
+    # Inside ``async with``, a frame keeps the unbound method that ends the block, and its object.
     kept = gc.get_referents(one)
-    entered = [item.__self__ for item in kept if isinstance(item, MethodType)]
-    if _TIMEOUT and any(item is _TIMEOUT.__aexit__ for item in kept):
-        entered = kept
-    return any(isinstance(item, _TIMEOUT) and item.when() is not None for item in entered)
+    return any(item is asyncio.Timeout.__aexit__ for item in kept) and any(
+        isinstance(item, asyncio.Timeout) and item.when() is not None for item in kept
+    )

@@ -13,7 +13,7 @@ from typing import Any
 
 from ._handler_tasks import HandlerTasks
 from ._step_calls import Call
-from ._task_graph import Task, Timeout, context_of
+from ._task_graph import Task, Timeout
 from ._threads import running_loop
 
 Sleep = Callable[[str, int], Coroutine[Any, Any, Any]]
@@ -75,7 +75,7 @@ class WaitTimeouts:
         short = wait if len(wait.encode()) <= _NAME_BYTES_MAX else hashlib.sha256(wait.encode()).hexdigest()
         name, delay_ms = f"myelin timeout {self._counts[wait]} of {short}", variables["timeout"] * 1000
         work = self._sleep(name, max(0, math.ceil(delay_ms)))
-        sleeping = context_of(timeout.owner).copy().run(waiter.get_loop().create_task, work)
+        sleeping = timeout.owner.get_context().copy().run(waiter.get_loop().create_task, work)
         sleeping.add_done_callback(ended)
         waiter.add_done_callback(lambda _: sleeping.cancel())
 

@@ -7,21 +7,15 @@ value. Pydantic is imported when the first contract with a type is made.
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar, overload
+from typing import Any, Generic, Literal, TypeVar, overload
 
 from ._contract_issues import describe_issues
 from ._plain import plain
 from .errors import MyelinError, Refused
 
-if TYPE_CHECKING:
-    import typing_extensions
-
-    # The defaults apply to a call with the name of a type. Python has them from 3.13.
-    Input = typing_extensions.TypeVar("Input", default=Any)
-    Output = typing_extensions.TypeVar("Output", default=Any)
-else:
-    Input = TypeVar("Input")
-    Output = TypeVar("Output")
+# The defaults apply to a call with the name of a type.
+Input = TypeVar("Input", default=Any)
+Output = TypeVar("Output", default=Any)
 Side = Literal["input", "output"]
 
 
@@ -121,5 +115,5 @@ def _plain_form(value: Any) -> Any:
 def _json_of(value: Any) -> str | None:
     try:
         return json.dumps(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return None

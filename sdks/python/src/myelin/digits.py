@@ -28,7 +28,7 @@ def read_idx(path: str | Path) -> np.ndarray:
     if data[:3] != b"\0\0\x08":
         raise ValueError(f"{path} is not an IDX file of bytes")
     shape = np.frombuffer(data, ">u4", data[3], 4)
-    return np.frombuffer(data, np.uint8, offset=4 + 4 * data[3]).reshape(shape.astype(int))
+    return np.frombuffer(data, np.uint8, offset=4 + 4 * data[3]).reshape(shape.tolist())
 
 
 def describe_edges(images: np.ndarray) -> np.ndarray:
@@ -53,7 +53,7 @@ def describe_edges(images: np.ndarray) -> np.ndarray:
     edges = sums.reshape(len(pictures), -1)
     total = np.sqrt(edges.sum(1, keepdims=True))
     scaled = _NORM / np.where(total == 0, 1, total) * np.sqrt(edges)
-    return np.minimum(255, np.floor(scaled + 0.5)).astype(np.uint8)
+    return np.asarray(np.minimum(255, np.floor(scaled + 0.5)), np.uint8)
 
 
 def shard(examples: int, index: int, count: int, seed: int) -> np.ndarray:

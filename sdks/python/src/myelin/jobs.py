@@ -9,7 +9,7 @@ import builtins
 import logging
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
+from typing import TYPE_CHECKING, Any, TypedDict, TypeVar, Unpack
 
 from . import _fork, _tracing
 from ._attempt import JobHandler, Spawn
@@ -27,8 +27,6 @@ from .job import Job, JobState, JobStatus, status_from
 from .workers import DRAIN_SECONDS, GRACE_SECONDS, LEASE_SECONDS, Terms, Worker, WorkerSession
 
 if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
     from .agent import Agent
 
 log = logging.getLogger("myelin")

@@ -18,14 +18,11 @@ from .signals import Signal
 
 if TYPE_CHECKING:
     import numpy as np
-    import typing_extensions
 
     from ._link import Link
     from .contracts import Contract
 
-    Value = typing_extensions.TypeVar("Value", default=Any)
-else:
-    Value = TypeVar("Value")
+Value = TypeVar("Value", default=Any)
 
 _RELEASE_DELAY_MAX = 24 * 3600
 

@@ -239,7 +239,7 @@ def _seconds(time: Any) -> Any:
 def _delay_ms(time: float | timedelta) -> int:
     try:
         return math.ceil(float(_seconds(time)) * 1000)
-    except (TypeError, ValueError, OverflowError):
+    except TypeError, ValueError, OverflowError:
         raise ValueError(f"a delay must be a number of seconds or a timedelta, not {time!r}") from None
 
 

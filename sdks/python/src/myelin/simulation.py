@@ -16,7 +16,6 @@ import inspect
 import logging
 import os
 import shutil
-import sys
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from dataclasses import dataclass
@@ -177,10 +176,7 @@ def _naming(site: Site) -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        if sys.version_info >= (3, 11):
-            error.add_note(f"in the simulated site {site.name}")
-        else:
-            log.error("the simulated site %s has failed", site.name)
+        error.add_note(f"in the simulated site {site.name}")
         raise
 
 

@@ -225,7 +225,7 @@ class Training:
             )
         try:
             return str(json.loads((self._home / "training.json").read_bytes())["options"]["model"])
-        except (OSError, KeyError, ValueError):
+        except OSError, KeyError, ValueError:
             return str(self._first)
 
     async def _wait(self) -> bool:

@@ -73,7 +73,7 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
             raise
         except MyelinError as error:
             found.left_out.append(f"{hop} does not answer ({error})")
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             found.left_out.append(f"{hop} gives a malformed answer")
 
     await asyncio.gather(*map(ask, offered))
