@@ -1,6 +1,6 @@
 // The unit of `fc.string` for any text: `fc.string({ unit: anyCharacter })`.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const surrogates = { first: 0xd800, count: 0x800 } as const
 

@@ -10,7 +10,7 @@ import { startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { skipWithoutChain, testChain } from '@myelin/fixtures/servers/test-chain'
 import { capabilitiesOf, decodeCertificate, decodePemChain } from '@myelin/identity/x509'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   CoordinationStore,
   decodeResult,
@@ -159,7 +159,7 @@ test('the same calls give the same grants in a cluster and in the contract', onC
     capabilities: fc.constantFrom(0, 1, 0x0f0f0f0f, 0x80000003, 0xffffffff),
   })
   const seen = new Set<string>()
-  for (const { by, action, agent, next, capabilities } of fc.sample(call, {
+  for (const { by, action, agent, next, capabilities } of await fc.sample(call, {
     numRuns: 32,
     seed: 7,
   })) {

@@ -6,16 +6,16 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { launchdAgent, type ServicePlan, systemdUnit } from '../src/running/service-files.ts'
 
 const pieces = [...`aé😀 '"\\%$;#=*?[]&<>-@:\`\u00a0`, '%h', '$HOME', '\\n', ']]>']
 const names = [
   ...["O'Neil", 'space ', 'a\nb', 'a\uffff', 'a\ufdd0', 'a\\', "a='b"],
-  ...fc.sample(fc.string({ unit: fc.constantFrom(...pieces), minLength: 1 }), {
+  ...(await fc.sample(fc.string({ unit: fc.constantFrom(...pieces), minLength: 1 }), {
     seed: 1,
     numRuns: 60,
-  }),
+  })),
 ]
 
 const without = (tool: string): string | false =>

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { patientMs } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { agentCard } from '../src/agent-card.ts'
 import { runRpc } from '../src/json-rpc.ts'
 import { answers, streams } from '../src/operations.ts'
@@ -30,7 +30,7 @@ test('any parameters get a response', { tags: ['slow'] }, async () => {
   const own = agentCard({ ...card, url: 'http://localhost' })
   const service = new A2aService({ name: '', card: own, worker, book, logger: silentLogger })
   const methods = [...Object.keys(answers), ...Object.keys(streams), 'toString']
-  const property = fc.asyncProperty(fc.constantFrom(...methods), value, async (method, params) => {
+  const property = fc.property(fc.constantFrom(...methods), value, async (method, params) => {
     const signal = AbortSignal.timeout(patientMs(5000))
     const call = { caller: 'x', extensions: [], lastEvent: undefined, signal }
     const request = { jsonrpc: '2.0', id: 1, method, params }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 import { firstLine, frameLetter, type Letter, plainText, unframeLetter } from '../src/index.ts'
 
@@ -50,14 +50,14 @@ test('the text of a letter can be taken out of its frame', () => {
   assert.equal(unframeLetter(frameLetter({ ...letter, text, subject: 'Files' }, view)), text)
 })
 
-test('no text leaves its frame', () => {
+test('no text leaves its frame', async () => {
   const property = fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), (text) => {
     const [, ...lines] = frameLetter({ ...letter, text }, { nowMs: 0 })
       .replace(/\nChanged for display: .*/, '')
       .split(/\r\n|[\n\r\u2028\u2029\u0085\v\f]/u)
     assert.ok(lines.length > 0 && lines.every((line) => line.startsWith('| ')))
   })
-  fc.assert(property, { seed: 7 })
+  await fc.assert(property, { seed: 7 })
 })
 
 test('what a terminal or a client would act on is removed', () => {
@@ -103,7 +103,7 @@ test('code, scripts and emoji stay as they are', () => {
   }
 })
 
-test('the reader is told of every change, outside the frame', () => {
+test('the reader is told of every change, outside the frame', async () => {
   const text = 'a\n\u001b[31mb\n<system>\u202e'
   assert.deepEqual(
     frameLetter({ ...letter, text, subject: 'x\ny' }, { nowMs: 0 })
@@ -123,7 +123,7 @@ test('the reader is told of every change, outside the frame', () => {
     assert.equal(/^Changed for display/m.test(framed), unframeLetter(framed) !== written)
     assert.doesNotMatch(framed, /<\/?system>/)
   })
-  fc.assert(property, { seed: 7, numRuns: 500 })
+  await fc.assert(property, { seed: 7, numRuns: 500 })
 })
 
 test('a list shows one line, cut between characters', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type Lease,
   type LeaseWish,
@@ -45,7 +45,7 @@ test('renewing a lease keeps its number and its beginning', () => {
   assert.deepEqual([again.fence, again.sinceMs, again.untilMs], [first.fence, 10, 1500])
 })
 
-test('patterns overlap if and only if some path matches both', () => {
+test('patterns overlap if and only if some path matches both', async () => {
   // Small alphabets make overlaps frequent, and all paths can be tried.
   const part = fc.constantFrom('a', 'b', '*', 'a*', '*b', '**')
   const pattern = fc.array(part, { minLength: 1, maxLength: 3 }).map((parts) => parts.join('/'))
@@ -55,10 +55,10 @@ test('patterns overlap if and only if some path matches both', () => {
     assert.equal(patternsOverlap(one, other), expected, `${one} and ${other}`)
     assert.equal(patternsOverlap(other, one), expected)
   })
-  fc.assert(property, { seed: 7, numRuns: 150 })
+  await fc.assert(property, { seed: 7, numRuns: 150 })
 })
 
-test('stars within a name overlap if and only if some name matches both', () => {
+test('stars within a name overlap if and only if some name matches both', async () => {
   const word = fc.string({ unit: fc.constantFrom('a', 'b', '*'), minLength: 1, maxLength: 4 })
   const single = word.filter((one) => one !== '**')
   const names = pathsOf(['a', 'b'], 7).map((path) => path.replaceAll('/', ''))
@@ -66,7 +66,7 @@ test('stars within a name overlap if and only if some name matches both', () => 
     const expected = names.some((name) => matches(one, name) && matches(other, name))
     assert.equal(patternsOverlap(one, other), expected, `${one} and ${other}`)
   })
-  fc.assert(property, { seed: 7, numRuns: 300 })
+  await fc.assert(property, { seed: 7, numRuns: 300 })
 })
 
 test('one path has one pattern, however it is written', () => {

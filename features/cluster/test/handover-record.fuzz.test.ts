@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodeRecord,
   encodeRecord,
@@ -15,9 +15,9 @@ import {
 /** A version is the set of the writes that a copy has, as the bits of a number. */
 const includes = (copy: bigint, version: string) => (BigInt(version) & ~copy) === 0n
 
-test('a holder that has the versions of the record has all earlier writes under its lock', () => {
+test('a holder that has the versions of the record has all earlier writes under its lock', async () => {
   const step = fc.tuple(fc.nat(24), fc.oneof(fc.nat(3), fc.nat(500)), fc.boolean())
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 400, size: 'max' }), (steps) => {
       let record = decodeRecord(undefined)
       const [copies, written] = [new Map<number, bigint>(), new Map<string, bigint>()]

@@ -6,7 +6,7 @@ import { systemRandom } from '@myelin/base/system'
 import { Ed25519KeyPair, verifyEd25519 } from '@myelin/crypto'
 import { dayKeyOf, openDayKey, periodAt, periodsAround } from '@myelin/dark'
 import { type AddressForm, decodeDarkName, encodeDarkName } from '@myelin/dark/names'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const onionForm: AddressForm = { label: '.onion checksum', version: 3, ending: '.onion' }
 /** rend-spec-v3 §6 (ONIONADDRESS). */
@@ -61,9 +61,9 @@ test('a key of small order is no name', () => {
   assert.deepEqual(decodeDarkName(name), { ok: false, fault: 'dark_name_key' })
 })
 
-test('no text makes the decoder throw', () => {
+test('no text makes the decoder throw', async () => {
   const letter = fc.constantFrom(...'abcz2701.-É')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: letter, maxLength: 120 }), (text) => {
       assert.equal(decodeDarkName(`${text}.dark`).ok, false)
     }),

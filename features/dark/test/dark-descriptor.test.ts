@@ -19,7 +19,7 @@ import {
   splitDescriptor,
 } from '@myelin/dark'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const nowMs = 20_000 * 86_400_000 + 43_200_000
 const period = periodAt(nowMs)
@@ -100,10 +100,10 @@ test('forged, expired and premature descriptors are refused', () => {
   assert.equal(faultAt(nowMs, bytes.subarray(0, 100)), 'descriptor_malformed')
 })
 
-test('no bytes make the reader throw', () => {
+test('no bytes make the reader throw', async () => {
   const { encode } = domain()
   const bytes = encode()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(bytes.length), (noise, at) => {
       const damaged = bytes.slice()
       damaged.set(noise.subarray(0, damaged.length - at), at)

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { hexDecode, hexEncode, utf8Encode } from '@myelin/base'
 import { Ed25519KeyPair } from '@myelin/crypto'
 import { SeededRandom, verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeShards, encodeShard } from '../src/bitchat/erasure-code.ts'
 import { decodeFrame, encodeFrame, everyone, type Frame } from '../src/bitchat/frame.ts'
 import { signMessage, verifyMessage } from '../src/bitchat/message.ts'
@@ -43,7 +43,7 @@ test('a full block leaves as 16 frames of 100 bytes and 5 of parity', async () =
 test('a message is complete as soon as each block has enough frames, of whatever round', async () => {
   verifies('R258')
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 0, max: 8192 }), fc.nat(), async (length, seed) => {
+    fc.property(fc.integer({ min: 0, max: 8192 }), fc.nat(), async (length, seed) => {
       const order = new SeededRandom(seed)
       const message = await messageOf(order.fill(new Uint8Array(length)))
       const rounds = [0, 1, 2, 7].map((round) => framesOf(message, round, 7))

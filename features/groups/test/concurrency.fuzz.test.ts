@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const memberCount = 4
 
@@ -20,9 +20,9 @@ const action = fc.oneof(
 
 test('concurrent changes end in one epoch and one transcript', { tags: ['slow'] }, async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(action, { minLength: 5, maxLength: 40 }),
-      fc.infiniteStream(fc.nat(1000)),
+      fc.iterator(fc.nat(1000), { minLength: Infinity }),
       async (actions, chances) => {
         const choose = (count: number) => (chances.next().value ?? 0) % count
         const room = new Room()

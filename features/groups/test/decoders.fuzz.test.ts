@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bytes, groupOf, Room, read } from '@myelin/fixtures/groups/room'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeAwaited, decodeSections } from '../src/delivery/forwarding-frames.ts'
 import { decodeCharter } from '../src/epochs/charter.ts'
 import { decodeLineage } from '../src/epochs/lineage.ts'
@@ -14,7 +14,7 @@ import { decodeLetter } from '../src/messages/letter.ts'
 import { decodeForwarded, decodeHeader } from '../src/messages/provenance.ts'
 import { decodeProposal, decodeTally, decodeVote } from '../src/votes/ballot.ts'
 
-test('decoders answer any bytes with a value or a fault', () => {
+test('decoders answer any bytes with a value or a fault', async () => {
   const charter = (extensionData: Uint8Array) =>
     decodeCharter([{ extensionType: 0xf0a1, extensionData }])
   const decoders = [
@@ -28,7 +28,7 @@ test('decoders answer any bytes with a value or a fault', () => {
     decodeTally,
     decodeVote,
   ]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.json(), (raw, json) => {
       for (const decode of decoders) {
         assert.equal(typeof decode(raw).ok, 'boolean')
@@ -39,10 +39,10 @@ test('decoders answer any bytes with a value or a fault', () => {
   )
 })
 
-test('the decoders of forwarded messages throw for no bytes', () => {
+test('the decoders of forwarded messages throw for no bytes', async () => {
   const decoders = [decodeAwaited, decodeForwarded, decodeHeader, decodeSections]
   const versioned = fc.tuple(fc.constantFrom(1, 3), fc.uint8Array({ maxLength: 300, size: 'max' }))
-  fc.assert(
+  await fc.assert(
     fc.property(versioned, ([version, rest]) => {
       for (const decode of decoders) decode(Uint8Array.of(version, ...rest))
     }),
@@ -79,7 +79,7 @@ test('frames of any kind with changed or invented bodies are refused, and the gr
     })
   const { authenticator } = groupOf(bob, id)
   await fc.assert(
-    fc.asyncProperty(fc.oneof(invented, changed), async (frame) => {
+    fc.property(fc.oneof(invented, changed), async (frame) => {
       const result = await bob.groups.receive(alice.agent, frame)
       assert.equal(typeof result.ok, 'boolean')
       assert.equal(groupOf(bob, id).authenticator, authenticator)

@@ -11,7 +11,7 @@ import {
   TlsClient,
 } from '@myelin/htx/tls'
 import { SeededRandom, skipWithoutTool } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createCredentials, ScriptedServer } from './scripted-server.ts'
 
 const skip = skipWithoutTool('openssl')
@@ -43,9 +43,9 @@ function connect() {
 test('one changed byte of the handshake keeps the connection closed', {
   tags: ['slow'],
   skip,
-}, () => {
+}, async () => {
   const changes = fc.tuple(fc.nat(), fc.integer({ min: 1, max: 255 }))
-  fc.assert(
+  await fc.assert(
     fc.property(changes, ([place, change]) => {
       const { client, hello, ends } = connect()
       const answer = new ScriptedServer(credentials).answer(hello)
@@ -61,12 +61,12 @@ test('one changed byte of the handshake keeps the connection closed', {
   )
 })
 
-test('any bytes in place of an answer end in silence or with one fault', () => {
+test('any bytes in place of an answer end in silence or with one fault', async () => {
   const records = fc.array(
     fc.tuple(fc.integer({ min: 20, max: 23 }), fc.uint8Array({ maxLength: 80 })),
     { maxLength: 6 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(records, (all) => {
       const { client, ends } = connect()
       for (const [type, content] of all)
@@ -78,11 +78,11 @@ test('any bytes in place of an answer end in silence or with one fault', () => {
   )
 })
 
-test('what can be decoded as a ClientHello has a fingerprint and encodes to the same bytes', () => {
+test('what can be decoded as a ClientHello has a fingerprint and encodes to the same bytes', async () => {
   const { hello } = connect()
   const message = hello.subarray(5)
   const edits = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 })), { maxLength: 4 })
-  fc.assert(
+  await fc.assert(
     fc.property(edits, fc.nat(message.length), (places, end) => {
       const bytes = end % 3 === 0 ? message.slice(0, end) : message.slice()
       for (const [at, value] of places) bytes[at % bytes.length] = value

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Output } from '@myelin/command'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bytesOf, ValueWriter } from '../src/feature/commands/job-output.ts'
 import { lineBytesMax, OutputLines } from '../src/feature/commands/output-lines.ts'
 
@@ -13,9 +13,9 @@ function partsOf(whole: Buffer, chunkBytes: number) {
   return { parts: [...parts, ...lines.rest()], result: lines.result() }
 }
 
-test('the parts and the result of an output are its bytes, however they arrive', () => {
+test('the parts and the result of an output are its bytes, however they arrive', async () => {
   const piece = fc.constantFrom('0a', '00', 'ff', '61', 'e282ac', 'efbbbf', '0d0a')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), fc.integer({ min: 1, max: 9 }), (pieces, chunkBytes) => {
       const whole = Buffer.from(pieces.join(''), 'hex')
       const { parts, result } = partsOf(whole, chunkBytes)

@@ -5,7 +5,7 @@ import { createHash, createPublicKey, verify } from 'node:crypto'
 import { test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Position, QueueBackend } from '../src/backend.ts'
 import { Job } from '../src/job.ts'
 import { resume, withMark } from '../src/job-rules.ts'
@@ -28,7 +28,7 @@ function treeHash(leaves: Uint8Array[]): Uint8Array {
 test('each result of a batch has a proof by the documented format, and no changed proof holds', async () => {
   const x = Buffer.from(keys.publicKey).toString('base64url')
   const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.integer({ min: 1, max: 64 }),
     fc.nat(),
     fc.nat(),
@@ -77,7 +77,7 @@ test('a handle refuses a result that its keeper has changed, or taken from anoth
   await assert.rejects(resultOf(idOf(1), hash(task), Uint8Array.of(1)), { code: 'JOB_PROTOCOL' })
 })
 
-test('a reader that reads at any moments ends with the stored parts', () => {
+test('a reader that reads at any moments ends with the stored parts', async () => {
   const step = fc.record({ isNew: fc.boolean(), cut: fc.nat(), added: fc.nat(3), read: fc.nat(4) })
   const property = fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
     let [stored, marks, fence] = [[] as string[], [] as readonly Position[], 1]
@@ -101,5 +101,5 @@ test('a reader that reads at any moments ends with the stored parts', () => {
     }
     assert.deepEqual(seen, stored)
   })
-  fc.assert(property, { seed: 44, numRuns: 200 })
+  await fc.assert(property, { seed: 44, numRuns: 200 })
 })

@@ -12,11 +12,11 @@ import {
   weightsFromBytes,
   weightsToBytes,
 } from '@myelin/learning'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
-test('no bytes make the IDX readers throw, and what they accept fits its header', () => {
+test('no bytes make the IDX readers throw, and what they accept fits its header', async () => {
   const head = fc.constantFrom('', '00000801', '00000803', '0000080100000004', '1f8b08')
-  fc.assert(
+  await fc.assert(
     fc.property(head, fc.uint8Array({ maxLength: 64 }), fc.boolean(), (hex, tail, isPacked) => {
       const plain = Buffer.concat([Buffer.from(hex, 'hex'), tail])
       const file = isPacked ? gzipSync(plain) : plain
@@ -29,7 +29,7 @@ test('no bytes make the IDX readers throw, and what they accept fits its header'
   )
 })
 
-test('no parameters make the task reader throw, and what it accepts encodes again', () => {
+test('no parameters make the task reader throw, and what it accepts encodes again', async () => {
   const valid = encodeTask(planRound(defaultPlan, 0)[0]!)
   const value = fc.oneof(
     fc.integer({ min: -2, max: 5_000 }),
@@ -47,7 +47,7 @@ test('no parameters make the task reader throw, and what it accepts encodes agai
       maxKeys: 3,
     },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(change, (changes) => {
       const decoded = decodeTask({ ...valid, ...changes })
       if (!decoded.ok) return
@@ -59,8 +59,8 @@ test('no parameters make the task reader throw, and what it accepts encodes agai
   )
 })
 
-test('finite weights survive their bytes, and any other bytes are refused', () => {
-  fc.assert(
+test('finite weights survive their bytes, and any other bytes are refused', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const length = bytes.length >> 2
       const read = weightsFromBytes(bytes, length)
@@ -70,9 +70,9 @@ test('finite weights survive their bytes, and any other bytes are refused', () =
   )
 })
 
-test('an update that passes the check has a bounded norm', () => {
+test('an update that passes the check has a bounded norm', async () => {
   const weights = fc.float32Array({ minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(weights, fc.double(), (values, examples) => {
       const checked = checkUpdate(
         { weights: values, examples },

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Envelope } from '../src/mcp/envelope.ts'
 import { MessageBytes } from '../src/mcp/message-bytes.ts'
 
@@ -13,7 +13,7 @@ function fieldsOf(text: string, chunkBytes = 1): unknown {
   return envelope.fields
 }
 
-test('the id and the method are found among any other members, in any chunks', () => {
+test('the id and the method are found among any other members, in any chunks', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'"\\{}[],: é', '"id":1') })
   const other = fc.oneof(
     fc.jsonValue(),
@@ -32,7 +32,7 @@ test('the id and the method are found among any other members, in any chunks', (
       Object.fromEntries(wanted),
     )
   })
-  fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1) })
+  await fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1) })
 })
 
 test('an id keeps its digits, may have an escaped key, and counts only in an object', () => {

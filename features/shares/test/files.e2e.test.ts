@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
 import { eventually, skipWithoutTool } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Entry, pathCheck, writeManifest } from '../src/files/manifest.ts'
 import { sendFiles } from '../src/files/send-files.ts'
 import { listSource } from '../src/files/source-files.ts'
@@ -223,7 +223,7 @@ test('no name leaves the folder of its transfer', async () => {
   assert.deepEqual([scene.transfers(), scene.partials()], [[], []])
 })
 
-test('on each system, accepted paths lie inside and differ', () => {
+test('on each system, accepted paths lie inside and differ', async () => {
   const piece = fc.constantFrom('a', 'A', '.', '..', '/', '\\', 'C:', ' ', 'a/')
   const paths = fc.array(fc.string({ unit: piece, maxLength: 4 }), { minLength: 30 })
   const property = fc.property(
@@ -245,7 +245,7 @@ test('on each system, accepted paths lie inside and differ', () => {
       }
     },
   )
-  fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1) })
+  await fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1) })
 })
 
 test('a receiver that has ended while it gave the files their names goes on', async () => {

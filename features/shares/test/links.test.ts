@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { isInside } from '@myelin/base/file-rules'
 import { skipWithoutTool } from '@myelin/testkit'
 import { checks } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { linkFaultOf } from '../src/files/link-rules.ts'
 import { type Entry, pathCheck, writeManifest } from '../src/files/manifest.ts'
 import { deletePartial, PartialTransfer } from '../src/files/partial-transfer.ts'
@@ -165,7 +165,7 @@ test(
   },
 )
 
-test('links are accepted if the file system keeps them inside, and only then', slow, (t) => {
+test('links are accepted if the file system keeps them inside, and only then', slow, async (t) => {
   const top = join(fs.realpathSync(receiving(t).root), 'moved')
   for (const path of ['a/b', '../p']) fs.mkdirSync(join(top, path), { recursive: true })
   const name = fc.oneof(
@@ -197,6 +197,6 @@ test('links are accepted if the file system keeps them inside, and only then', s
       seen.outside += Number(leaves)
     },
   )
-  fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1), numRuns: 2000 })
+  await fc.assert(property, { seed: Number(process.env.TEST_SEED ?? 1), numRuns: 2000 })
   assert.ok(seen.accepted > 100 && seen.outside > 100, JSON.stringify(seen))
 })

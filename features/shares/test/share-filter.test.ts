@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RecentMap } from '@myelin/base'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeMessage, parseMessage } from '../src/mcp/messages.ts'
 import { type FilterTerms, ShareFilter } from '../src/mcp/share-filter.ts'
 import { isContent, skimMessage } from '../src/mcp/skim.ts'
@@ -185,17 +185,17 @@ test('each direction has its own ids, and open requests are unique and bounded',
   assert.match(caller({ id: 256, method: 'ping' }).answer.error.message, /at most 256/)
 })
 
-test('any arguments and numbers are serialized as they were', () => {
+test('any arguments and numbers are serialized as they were', async () => {
   const number = fc.stringMatching(/^-?(0|[1-9]\d{0,25})(\.\d{1,20})?([eE][+-]?\d{1,3})?$/)
   const property = fc.property(fc.json({ stringUnit: 'binary' }), number, (json, digits) => {
     const line = `{"jsonrpc":"2.0","id":${digits},"method":"m","params":{"a":${json}},"x":[${digits}]}\n`
     const parsed = parseMessage(Buffer.from(line))
     assert.equal(parsed.ok && encodeMessage(parsed.value), line)
   })
-  fc.assert(property, { seed })
+  await fc.assert(property, { seed })
 })
 
-test('whatever a caller sends, a limited share forwards no call of a hidden tool', () => {
+test('whatever a caller sends, a limited share forwards no call of a hidden tool', async () => {
   const word = fc.constantFrom('read', 'write', 'tools/call', 'initialize', 'subscriptions/listen')
   const key = fc.constantFrom(
     'name',
@@ -212,17 +212,17 @@ test('whatever a caller sends, a limited share forwards no call of a hidden tool
     if (forward?.method === 'tools/call')
       assert.deepEqual([forward.params.name, forward.params.Name], ['read', undefined])
   })
-  fc.assert(property, { seed, numRuns: 500 })
+  await fc.assert(property, { seed, numRuns: 500 })
 })
 
-test('skimming finds the id behind any long text, and keeps what a filter has to see', () => {
+test('skimming finds the id behind any long text, and keeps what a filter has to see', async () => {
   const text = fc.string({ unit: fc.constantFrom('"', '\\', '","id":9', 'é', '}'), minLength: 1 })
   const property = fc.property(text, text, fc.constantFrom('content', 'tools'), (id, end, key) => {
     const message = { jsonrpc: '2.0', result: { [key]: [end, end + 'x'.repeat(2e4) + end] }, id }
     const { value } = skimMessage(Buffer.from(encodeMessage(message)), isContent) as Loose
     assert.deepEqual([value.id, value.result[key][1].length > 2e4], [id, key === 'tools'])
   })
-  fc.assert(property, { seed })
+  await fc.assert(property, { seed })
 })
 
 test('an allowed tool that no page of the list has is reported once', () => {

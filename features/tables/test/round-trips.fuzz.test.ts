@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { contentOf, tableFolder } from '@myelin/fixtures/tables/saved-table'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { numberOf, plainNumber } from '../src/cell-text.ts'
 import { csvLine } from '../src/csv-line.ts'
 import { openTable } from '../src/open-table.ts'
@@ -36,7 +36,7 @@ const forms = fc.record({
 })
 
 test('a table comes back from any form in which it is saved', async () => {
-  const property = fc.asyncProperty(tables, forms, async (table, form) => {
+  const property = fc.property(tables, forms, async (table, form) => {
     const written = (cell: Cell): string => {
       const plain = typeof cell === 'number' ? `${cell}`.replace('.', form.mark) : (cell ?? '')
       const needsQuotes = /["\n]/.test(plain) || plain.includes(form.delimiter)
@@ -50,17 +50,17 @@ test('a table comes back from any form in which it is saved', async () => {
 })
 
 test('a table comes back from its lines of CSV', async () => {
-  const property = fc.asyncProperty(tables, async (table) => {
+  const property = fc.property(tables, async (table) => {
     assert.deepEqual(await contentOf(openTable(save(table.map(csvLine).join('\n')))), table)
   })
   await fc.assert(property, { numRuns: 30 })
 })
 
-test('the fast path for numbers agrees with the general one', () => {
+test('the fast path for numbers agrees with the general one', async () => {
   const digits = fc.string({ unit: fc.constantFrom(...'-.0123456789'), maxLength: 20 })
   const property = fc.property(fc.oneof(digits, number.map(String)), (written) => {
     const plain = plainNumber(written, 0x2e)
     if (!Number.isNaN(plain)) assert.equal(plain, numberOf(written, '.'))
   })
-  fc.assert(property, { numRuns: 1000 })
+  await fc.assert(property, { numRuns: 1000 })
 })

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Vault } from '../src/vault.ts'
 import { Copies, pull } from './copies.ts'
 
@@ -55,7 +55,7 @@ const entriesOf = (vault: Vault) => Object.fromEntries(keys.map((key) => [key, v
 test('copies that have everything are equal, whoever gave it to them', async () => {
   verifies('R233', 'R237')
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       const { copies, vaults } = await play(steps)
       const [a, b, c] = vaults as [Vault, Vault, Vault]
       // Twice, because the first copies meet before the last one has told anything.
@@ -78,7 +78,7 @@ test('copies that have everything are equal, whoever gave it to them', async () 
 
 test('a counter is its newest value plus all amounts that are dated later', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (given) => {
+    fc.property(fc.array(step, { minLength: 20, maxLength: 40 }), async (given) => {
       // No two changes have the same time, so their order is that of the steps.
       const steps: Step[] = given.map((one) => ({ ...one, key: 'a', waitMs: 1000 }))
       const { vaults } = await play(steps)

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { hexDecode } from '@myelin/base'
 import { verifyQuote } from '@myelin/keystore/tpm'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseAttest } from '../src/tpm/quote.ts'
 
 const hex = (text: string) => hexDecode(text) as Uint8Array
@@ -83,7 +83,7 @@ test('what a key has signed that is no quote, is refused by its form', () => {
   assert.equal(judge(Uint8Array.from([...attest, 0])), 'quote_malformed')
 })
 
-test('no bytes make the parser throw, or believe a length that is not there', () => {
+test('no bytes make the parser throw, or believe a length that is not there', async () => {
   const pieces = fc.oneof(
     fc.uint8Array({ maxLength: 300 }),
     fc
@@ -94,7 +94,7 @@ test('no bytes make the parser throw, or believe a length that is not there', ()
         return changed.subarray(0, end)
       }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(pieces, (bytes) => {
       const parsed = parseAttest(bytes)
       const held = (parsed?.nonce.length ?? 0) + (parsed?.digest.length ?? 0)

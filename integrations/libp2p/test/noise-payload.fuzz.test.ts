@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexDecode, hexEncode } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeNoisePayload, encodeNoisePayload } from '../src/noise-payload.ts'
 
 test('a payload has the bytes of the specification', () => {
@@ -24,8 +24,8 @@ test('fields that we do not know are passed over, of any wire type', () => {
   assert.deepEqual(read.ok && read.value.identityKey, Uint8Array.of(1))
 })
 
-test('any bytes are a payload or a fault', () => {
-  fc.assert(
+test('any bytes are a payload or a fault', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const read = decodeNoisePayload(bytes)
       return read.ok || ['payload_malformed', 'payload_incomplete'].includes(read.fault)

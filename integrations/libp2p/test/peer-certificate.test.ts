@@ -7,7 +7,7 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import { AgentKeys, MemoryKey } from '@myelin/identity'
 import { der, encodeCertificate, encodeName } from '@myelin/identity/x509'
 import { decodePeerKey, peerOfCertificate } from '@myelin/libp2p'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { preloadLibp2p } from '../src/optional-packages.ts'
 
 await preloadLibp2p()
@@ -68,12 +68,12 @@ for (const kind of ['Ed25519', 'secp256k1', 'RSA'] as const) {
   })
 }
 
-test('any bytes are a key or a fault', () => {
+test('any bytes are a key or a fault', async () => {
   const anything = fc.uint8Array({ maxLength: 200 })
   const nearly = fc
     .tuple(fc.nat(4), fc.uint8Array({ minLength: 1, maxLength: 100 }))
     .map(([kind, data]) => Uint8Array.of(8, kind, 18, data.length, ...data))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(anything, nearly), (bytes) => {
       const read = decodePeerKey(bytes)
       if (read.ok) assert.equal(read.value.verify(bytes, bytes), false)

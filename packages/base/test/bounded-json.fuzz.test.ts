@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parseBoundedJson } from '../src/bounded-json.ts'
 import { jsonDepthMax } from '../src/limits.ts'
 
@@ -14,7 +14,7 @@ function nested(depth: number, kinds: boolean[], text: string) {
   return value
 }
 
-test('JSON is refused exactly when it is nested deeper than the limit, whatever its texts hold', () => {
+test('JSON is refused exactly when it is nested deeper than the limit, whatever its texts hold', async () => {
   const depths = fc.integer({ min: jsonDepthMax - 2, max: jsonDepthMax + 2 })
   const kinds = fc.array(fc.boolean(), { minLength: 1 })
   const check = (depth: number, someKinds: boolean[], text: string) => {
@@ -23,7 +23,7 @@ test('JSON is refused exactly when it is nested deeper than the limit, whatever 
       depth > jsonDepthMax ? { ok: false, fault: 'json_too_deep' } : { ok: true, value }
     assert.deepEqual(parseBoundedJson(JSON.stringify(value)), expected)
   }
-  fc.assert(fc.property(depths, kinds, tricky, check), { seed: 1, numRuns: 50 })
+  await fc.assert(fc.property(depths, kinds, tricky, check), { seed: 1, numRuns: 50 })
 })
 
 test('many arrays side by side are not deep', () => {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TokenBucket } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
-test('a bucket never gives more than its burst and its rate allow, whatever the clock does', () => {
+test('a bucket never gives more than its burst and its rate allow, whatever the clock does', async () => {
   const steps = fc.array(
     fc.tuple(fc.integer({ min: -50, max: 500 }), fc.integer({ min: 1, max: 20 })),
     { maxLength: 200 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const bucket = new TokenBucket({ perSecond: 100, burst: 50 }, 0)
       let [nowMs, latestMs, taken] = [0, 0, 0]

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { LineReader, utf8Decode, utf8Encode } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const texts: fc.Arbitrary<string> = fc.string({
   unit: fc.constantFrom('a', 'é', '€', '𝄞', '\r', '\n', '\r\n'),
@@ -9,9 +9,9 @@ const texts: fc.Arbitrary<string> = fc.string({
   size: 'max',
 })
 
-test('the lines and the verdict on their length are the same wherever the chunks end', () => {
+test('the lines and the verdict on their length are the same wherever the chunks end', async () => {
   const sizes = fc.array(fc.nat(6), { maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, sizes, fc.nat(40), fc.boolean(), (text, list, bytesMax, keepsNewline) => {
       const stream = utf8Encode(text)
       const reader = new LineReader(bytesMax, { keepsNewline })

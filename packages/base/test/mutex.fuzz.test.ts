@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { KeyedMutex, Mutex, PoisoningMutex } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 interface Call {
   readonly key: number
@@ -20,7 +20,7 @@ const calls: fc.Arbitrary<Call[]> = fc.array(
 
 test('tasks never overlap, keep their order and have their own outcomes', async () => {
   await fc.assert(
-    fc.asyncProperty(calls, async (list) => {
+    fc.property(calls, async (list) => {
       const mutex = new Mutex()
       const { events, outcomes } = await play(list, (_, task) => mutex.run(task))
       assert.deepEqual(events, serial([...list.keys()]))
@@ -31,7 +31,7 @@ test('tasks never overlap, keep their order and have their own outcomes', async 
 
 test('a poisoning mutex runs the tasks up to the first that fails', async () => {
   await fc.assert(
-    fc.asyncProperty(calls, async (list) => {
+    fc.property(calls, async (list) => {
       const mutex = new PoisoningMutex()
       const { events, outcomes } = await play(list, (_, task) => mutex.run(task))
       const failed = [...list, { fails: true }].findIndex(({ fails }) => fails)
@@ -46,7 +46,7 @@ test('a poisoning mutex runs the tasks up to the first that fails', async () => 
 
 test('the tasks of each key run one at a time in their order, and no key stays behind', async () => {
   await fc.assert(
-    fc.asyncProperty(calls, fc.boolean(), async (list, startsSynchronously) => {
+    fc.property(calls, fc.boolean(), async (list, startsSynchronously) => {
       const mutex = new KeyedMutex<number>({ startsSynchronously })
       const { events, outcomes } = await play(list, (key, task) => mutex.run(key, task))
       for (const { key } of list) {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 import * as browser from '../src/platform/browser.ts'
 import * as node from '../src/platform/node.ts'
@@ -14,22 +14,24 @@ test('browsers have all functions that Node.js has', () => {
   assert.deepEqual(Object.keys(browser).sort(), Object.keys(node).sort())
 })
 
-test('bytes become the same text and come back from it', () => {
+test('bytes become the same text and come back from it', async () => {
   const check = (some: Uint8Array, form: (typeof forms)[number]) => {
     const text = node.textOf(some, form)
     assert.equal(browser.textOf(some, form), text)
     assert.deepEqual(browser.bytesOf(text, form), some)
     assert.deepEqual(new Uint8Array(node.bytesOf(text, form)), some)
   }
-  fc.assert(fc.property(bytes, fc.constantFrom(...forms), check))
+  await fc.assert(fc.property(bytes, fc.constantFrom(...forms), check))
   // More than a function takes as arguments.
   check(new Uint8Array(300_000).fill(0xe4), 'base64')
 })
 
-test('UTF-8 is recognised and measured alike', () => {
-  fc.assert(fc.property(bytes, (some) => assert.equal(browser.isUtf8(some), node.isUtf8(some))))
+test('UTF-8 is recognised and measured alike', async () => {
+  await fc.assert(
+    fc.property(bytes, (some) => assert.equal(browser.isUtf8(some), node.isUtf8(some))),
+  )
   const text = fc.string({ unit: anyCharacter })
-  fc.assert(
+  await fc.assert(
     fc.property(text, (some) => assert.equal(browser.utf8Length(some), node.utf8Length(some))),
   )
 })

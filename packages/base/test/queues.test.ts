@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AsyncQueue, BoundedQueue } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
-test('a bounded queue is a list that refuses beyond its bound', () => {
+test('a bounded queue is a list that refuses beyond its bound', async () => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.nat() },
     { weight: 4, arbitrary: fc.constant('shift' as const) },
     { weight: 1, arbitrary: fc.constant('clear' as const) },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 40 }),
       fc.array(step, { maxLength: 200 }),

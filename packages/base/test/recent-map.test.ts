@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RecentMap } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 test('a full map forgets what was not asked for longest', () => {
   const map = new RecentMap<string, number>(2)
@@ -31,10 +31,10 @@ test('get and set mark an entry as used, and replacing a value evicts nothing', 
   assert.equal(map.size, 0)
 })
 
-test('the map behaves like a list that is sorted by last use and cut to its size', () => {
+test('the map behaves like a list that is sorted by last use and cut to its size', async () => {
   const call = fc.constantFrom('take', 'get', 'set', 'peek', 'delete')
   const steps = fc.array(fc.tuple(call, fc.nat(5)), { maxLength: 60, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 4 }), steps, (sizeMax, list) => {
       const map = new RecentMap<number, number>(sizeMax)
       let model: { key: number; value: number }[] = []

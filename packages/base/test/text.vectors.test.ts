@@ -12,7 +12,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 /** §10, without padding as §5 allows. */
 const base64Vectors: Readonly<Record<string, string>> = {
@@ -71,8 +71,8 @@ test('no two texts mean the same bytes', () => {
     assert.equal(hexDecode(text), undefined, text)
 })
 
-test('any bytes survive their text', () => {
-  fc.assert(
+test('any bytes survive their text', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       assert.deepEqual(base64urlDecode(base64urlEncode(bytes)), bytes)
       assert.deepEqual(hexDecode(hexEncode(bytes)), bytes)
@@ -86,7 +86,7 @@ test('a view of a larger buffer is encoded as the view alone', () => {
   assert.equal(base64urlEncode(large.subarray(1, 3)), 'AgM')
 })
 
-test('UTF-8 is strict, and text survives it unchanged', () => {
+test('UTF-8 is strict, and text survives it unchanged', async () => {
   // RFC 3629 §7: "A≢Α." and a byte order mark, which is text here and not dropped.
   assert.deepEqual([...utf8Encode('A≢Α.')], [0x41, 0xe2, 0x89, 0xa2, 0xce, 0x91, 0x2e])
   assert.equal(utf8Decode(Uint8Array.of(0xef, 0xbb, 0xbf, 0x41)), '\ufeffA')
@@ -103,7 +103,7 @@ test('UTF-8 is strict, and text survives it unchanged', () => {
   ]
   for (const bytes of malformed)
     assert.equal(utf8Decode(Uint8Array.from(bytes)), undefined, `${bytes}`)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme' }), (text) => utf8Decode(utf8Encode(text)) === text),
   )
 })

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { getHeapSpaceStatistics } from 'node:v8'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { TransientMap } from '../src/transient-map.ts'
 
-test('it holds what a Map holds, in the same order, however often it is copied', () => {
+test('it holds what a Map holds, in the same order, however often it is copied', async () => {
   const step = fc.tuple(fc.boolean(), fc.nat(40))
   const same = fc.property(fc.array(step, { minLength: 2000, maxLength: 3000 }), (steps) => {
     const [ours, plain] = [new TransientMap<number, number>(), new Map<number, number>()]
@@ -19,7 +19,7 @@ test('it holds what a Map holds, in the same order, however often it is copied',
     }
     assert.deepEqual([...ours], [...plain])
   })
-  fc.assert(same, { seed: 1, numRuns: 5 })
+  await fc.assert(same, { seed: 1, numRuns: 5 })
 })
 
 test('values that were deleted do not reach the old generation', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ByteReader, ByteWriter } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 type Field =
   | readonly ['u8' | 'u16' | 'u32', number]
@@ -32,8 +32,8 @@ function read(reader: ByteReader, [kind]: Field): number | bigint | Uint8Array {
   return kind === 'bytes32' ? reader.bytes32(40) : reader[kind]()
 }
 
-test('fields of any kind survive, however small the writer began and wherever it had to grow', () => {
-  fc.assert(
+test('fields of any kind survive, however small the writer began and wherever it had to grow', async () => {
+  await fc.assert(
     fc.property(fc.array(field, { maxLength: 30 }), fc.nat(64), (fields, capacity) => {
       const writer = new ByteWriter(capacity)
       for (const one of fields) write(writer, one)
@@ -64,8 +64,8 @@ test('every kind of field may be the one that makes the writer grow', () => {
   }
 })
 
-test('a reader of any bytes never throws and never reads past the end', () => {
-  fc.assert(
+test('a reader of any bytes never throws and never reads past the end', async () => {
+  await fc.assert(
     fc.property(
       bytes,
       fc.array(

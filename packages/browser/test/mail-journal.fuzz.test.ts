@@ -7,7 +7,7 @@ import { systemRandom } from '@myelin/base/system'
 import { MemoryMailStore } from '@myelin/fabric'
 import { all, newWorld, readKeptMax, step } from '@myelin/fixtures/mail/mail-steps'
 import { IDBFactory } from 'fake-indexeddb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openDatabase } from '../src/home/database.ts'
 import { openMailJournal } from '../src/home/mail-journal.ts'
 
@@ -38,7 +38,7 @@ test('mail that the browser does not store is not confirmed, and the store takes
 
 test('mail in the database of a page is as mail in memory, through restarts', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(step, fc.nat(9)), { maxLength: 60, size: 'max' }),
       async (steps) => {
         Reflect.set(globalThis, 'indexedDB', new IDBFactory())

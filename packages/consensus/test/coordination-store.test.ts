@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CoordinationStore, decodeResult, type StoreResult } from '../src/index.ts'
 
 const members = ['a', 'b', 'c', 'd']
@@ -212,7 +212,7 @@ test('a copy that gets a snapshot tells of the decisions that it has missed', ()
   assert.deepEqual(outcomes, ['open', 'rejected'])
 })
 
-test('no command throws, or makes a copy differ from one that was restored', () => {
+test('no command throws, or makes a copy differ from one that was restored', async () => {
   const nested = Array.from({ length: 30 }).reduce((inner) => [inner], 0)
   const texts = ['', 'a', 'x', '__proto__', `\ufeff\ufeff${'x'.repeat(300)}`]
   const junk = fc.constantFrom(...texts, null, 1e300, -1, 2n ** 63n, Number.NaN, {}, texts, nested)
@@ -241,7 +241,7 @@ test('no command throws, or makes a copy differ from one that was restored', () 
       )
     },
   )
-  fc.assert(property, { seed: 1, numRuns: 150 })
+  await fc.assert(property, { seed: 1, numRuns: 150 })
   for (const whole of [null, 5, [], 'x'])
     assert.equal(decodeResult(new CoordinationStore().apply(encodeMsgpack(whole), 1)).isDone, false)
 })

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { mib } from '@myelin/base'
 import { VirtualClock } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CoordinationStore, encodeCommand, type StoreCommand, TimedStore } from '../src/index.ts'
 import { keysPerStep } from '../src/limits.ts'
 import { decodeResult } from '../src/store/commands.ts'
@@ -45,7 +45,7 @@ test('a list of sorted keys looks at those that it returns', (t) => {
   assert.deepEqual([length, looks.mock.callCount()], [12, 13])
 })
 
-test('a snapshot has the bytes that MessagePack gives, which members of PBFT compare', () => {
+test('a snapshot has the bytes that MessagePack gives, which members of PBFT compare', async () => {
   const edge = fc.constantFrom(0, 1, 31, 32, 127, 128, 255, 256, 65_535, 65_536)
   const row = fc.record(
     {
@@ -77,7 +77,7 @@ test('a snapshot has the bytes that MessagePack gives, which members of PBFT com
         [cut === bytes, cut === bytes],
       )
   }
-  fc.assert(fc.property(fc.array(fc.tuple(key, row), { maxLength: 20 }), time, check), {
+  await fc.assert(fc.property(fc.array(fc.tuple(key, row), { maxLength: 20 }), time, check), {
     numRuns: 60,
   })
 })

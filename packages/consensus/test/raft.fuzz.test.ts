@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   changeMembership,
   committedIndex,
@@ -38,8 +38,8 @@ const membersChange: fc.Arbitrary<MembersChange> = fc.record({
 const isMajority = (part: readonly string[], all: readonly string[]) =>
   2 * all.filter((one) => part.includes(one)).length > all.length
 
-test('an index is committed if a majority of each side has it, and no higher one is', () => {
-  fc.assert(
+test('an index is committed if a majority of each side has it, and no higher one is', async () => {
+  await fc.assert(
     fc.property(nodes, fc.subarray(names), fc.array(fc.nat(9), { minLength: 5 }), (...given) => {
       const [voters, outgoing, values] = given
       const indexOf = (one: string) => values[names.indexOf(one)] as number
@@ -58,9 +58,9 @@ test('an index is committed if a majority of each side has it, and no higher one
   )
 })
 
-test('a vote is pending as long as the missing voices can decide it either way', () => {
+test('a vote is pending as long as the missing voices can decide it either way', async () => {
   const votes = fc.array(fc.constantFrom(true, false, undefined), { minLength: 5, maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, fc.subarray(names), votes, (voters, outgoing, given) => {
       const isWon = (missing: boolean) => {
         const yes = names.filter((_, i) => given[i] ?? missing)
@@ -73,13 +73,13 @@ test('a vote is pending as long as the missing voices can decide it either way',
   )
 })
 
-test('whatever changes: two memberships in a row never decide without a common node', () => {
+test('whatever changes: two memberships in a row never decide without a common node', async () => {
   const groups = Array.from({ length: 2 ** names.length }, (_, bits) =>
     names.filter((_name, i) => (bits >> i) % 2 === 1),
   )
   const deciding = (members: Membership) =>
     groups.filter((group) => voteOutcome(members, (one) => group.includes(one)) === 'won')
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, fc.array(membersChange, { maxLength: 8 }), (voters, changes) => {
       let members = membershipOf(voters)
       for (const one of changes) {
@@ -102,9 +102,9 @@ test('whatever changes: two memberships in a row never decide without a common n
   )
 })
 
-test('a log that takes entries of a leader equals the leader’s up to the index that it confirms', () => {
+test('a log that takes entries of a leader equals the leader’s up to the index that it confirms', async () => {
   const terms = fc.array(fc.nat(3), { maxLength: 12 })
-  fc.assert(
+  await fc.assert(
     fc.property(terms, terms, terms, fc.nat(12), fc.nat(12), (shared, own, theirs, from, count) => {
       const follower = logOf([shared, own], 0)
       const leader = entriesOf([shared, theirs], 9)
@@ -201,9 +201,9 @@ const event = fc.oneof(
   { weight: 2, arbitrary: fc.constantFrom('election', 'tick', 'proposal', 'read') },
 )
 
-test('no message of a peer makes a node throw, and what it applies follows without a gap', () => {
+test('no message of a peer makes a node throw, and what it applies follows without a gap', async () => {
   const voters = fc.constantFrom(['a'], ['a', 'b'], ['a', 'b', 'c'])
-  fc.assert(
+  await fc.assert(
     fc.property(
       voters,
       fc.array(event, { maxLength: 60 }),

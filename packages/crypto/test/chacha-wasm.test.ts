@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { wasmAeadBytesMax } from '#platform'
 import { nodeEngine } from '../src/ciphers/aead.ts'
 import { ChaChaWasm, chachaWasmEngine, wasmAdBytesMax } from '../src/ciphers/chacha-wasm.ts'
@@ -45,7 +45,7 @@ test('all lengths to 1100 and around every later step are sealed and opened as b
     compare(length, random(32), random(12), random(length % 41))
 })
 
-test('keys, nonces and associated data of all kinds give what node:crypto gives', () => {
+test('keys, nonces and associated data of all kinds give what node:crypto gives', async () => {
   const bytes = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
   const property = fc.property(
     fc.oneof(fc.nat(300), fc.nat(wasmAeadBytesMax)),
@@ -57,7 +57,7 @@ test('keys, nonces and associated data of all kinds give what node:crypto gives'
     ),
     compare,
   )
-  fc.assert(property, { numRuns: 300 })
+  await fc.assert(property, { numRuns: 300 })
 })
 
 test('every changed bit of a sealed message, its associated data, key or nonce is refused', () => {

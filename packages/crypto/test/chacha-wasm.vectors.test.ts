@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { concatBytes, utf8Encode } from '@myelin/base'
 import { sharedPath, skipWithout, verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { chachaWasmEngine } from '../src/ciphers/chacha-wasm.ts'
 import { type ChaChaPolyModule, encodeChaChaPoly } from '../src/wasm/chacha20-poly1305.ts'
 import { at } from '../src/wasm/memory-layout.ts'
@@ -214,7 +214,7 @@ function littleEndian(value: bigint): Uint8Array {
   return hex(value.toString(16).padStart(32, '0')).reverse()
 }
 
-test('Poly1305 is what §2.5.1 says in whole numbers, at the ends of every limb too', () => {
+test('Poly1305 is what §2.5.1 says in whole numbers, at the ends of every limb too', async () => {
   verifies('R024')
   const most = 2n ** 128n - 1n
   const check = (r: bigint, s: bigint, blocks: readonly bigint[]) => {
@@ -231,7 +231,7 @@ test('Poly1305 is what §2.5.1 says in whole numbers, at the ends of every limb 
     .tuple(limb, limb, limb, limb)
     .map((limbs) => limbs.reduce((all, next) => (all << 32n) | next, 0n))
   const any = fc.oneof(edge, fc.constant(most), fc.bigInt({ min: 0n, max: most }))
-  fc.assert(fc.property(any, any, fc.array(any, { maxLength: 20 }), check), { numRuns: 1000 })
+  await fc.assert(fc.property(any, any, fc.array(any, { maxLength: 20 }), check), { numRuns: 1000 })
 })
 
 test('the sealed text of RFC 8439 A.5', () => {

@@ -14,14 +14,14 @@ import {
   xWingCiphertextBytes,
 } from '@myelin/crypto'
 import { ml_kem768_x25519 as noble } from '@noble/post-quantum/hybrid.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as others from 'hpke'
 
 const seed = Uint8Array.from({ length: 32 }, (_, i) => i * 7)
 const context = { info: utf8Encode('mail from a to b'), ad: utf8Encode('beside it') }
 
-test('a seed gives the key pair that others make of it', () => {
-  fc.assert(
+test('a seed gives the key pair that others make of it', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), (secret) => {
       assert.deepEqual(XWingKeyPair.fromSeed(secret).publicKey, noble.keygen(secret).publicKey)
     }),

@@ -18,7 +18,7 @@ import {
   verifyMerkleInclusion,
   verifyMerkleRange,
 } from '@myelin/crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const leaves = [
   '',
@@ -187,11 +187,11 @@ test('a tree goes on from its peaks as if it had never stopped', () => {
   }
 })
 
-test('a proof of which one bit, one hash or the place is changed is refused', () => {
+test('a proof of which one bit, one hash or the place is changed is refused', async () => {
   const entries = entriesOf(100)
   const { tree, nodes } = treeOf(entries)
   const head = tree.head()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(99), fc.nat(6), fc.nat(255), fc.nat(99), (index, at, bit, elsewhere) => {
       const leaf = merkleLeafHash(entries[index] as Uint8Array)
       const proof = proveMerkleRange(nodes, { start: index, end: index + 1, size: 100 })

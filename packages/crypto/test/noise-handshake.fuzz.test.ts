@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseProtocolName, patternNames } from '@myelin/crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pairOf, pass, sides } from './noise-pair.ts'
 
 const protocolName = fc
@@ -17,8 +17,8 @@ const protocolName = fc
     return `Noise_${pattern}${modifiers}_25519${isHybrid ? '+MLKEM768' : ''}_${cipher}_${hash}`
   })
 
-test('any bytes in place of any message are answered with a payload or a fault, never a throw', () => {
-  fc.assert(
+test('any bytes in place of any message are answered with a payload or a fault, never a throw', async () => {
+  await fc.assert(
     fc.property(protocolName, fc.nat(3), fc.uint8Array({ maxLength: 1400 }), (name, at, bytes) => {
       const pair = pairOf(name)
       const index = at % parseProtocolName(name).pattern.messages.length
@@ -32,8 +32,8 @@ test('any bytes in place of any message are answered with a payload or a fault, 
   )
 })
 
-test('a changed message never lets both sides finish with the same transcript', () => {
-  fc.assert(
+test('a changed message never lets both sides finish with the same transcript', async () => {
+  await fc.assert(
     fc.property(
       protocolName,
       fc.nat(3),

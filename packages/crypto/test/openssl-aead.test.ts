@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { enginesThatAgree, nodeEngine } from '../src/ciphers/aead.ts'
 import {
   type AeadEngine,
@@ -22,7 +22,7 @@ const names = ['aes-256-gcm', 'chacha20-poly1305'] as const
 const plain = (bytes: Uint8Array) => new Uint8Array(bytes)
 
 for (const name of names) {
-  test(`${name} seals and opens as node:crypto does, at any length`, { skip }, () => {
+  test(`${name} seals and opens as node:crypto does, at any length`, { skip }, async () => {
     const engine = engines?.[name]
     assert.ok(engine)
     const reference = nodeEngine(name)
@@ -46,7 +46,7 @@ for (const name of names) {
         assert.equal(engine.open(key, nonce, sealed, ad), undefined)
       },
     )
-    fc.assert(property, { numRuns: 150 })
+    await fc.assert(property, { numRuns: 150 })
   })
 
   test(`${name}: nothing is written outside of the target`, { skip }, () => {

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import { loadNodeFfi, type NodeFfi } from '@myelin/base/system'
 import { hkdf, hmac } from '@myelin/crypto'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hmacThatAgrees } from '../src/hashes/kdf.ts'
 import { hmacOver, opensslHmac } from '../src/hashes/openssl-hmac.ts'
 
@@ -15,10 +15,10 @@ const ffi = loadNodeFfi()
 const expected = (key: Uint8Array, data: Uint8Array) =>
   new Uint8Array(createHmac('sha256', key).update(data).digest())
 
-test('any key over any parts gives the MAC of node:crypto, whichever engine makes it', () => {
+test('any key over any parts gives the MAC of node:crypto, whichever engine makes it', async () => {
   verifies('R026')
   const engine = opensslHmac()
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 140 }),
       fc.array(fc.uint8Array({ maxLength: 500 }), { maxLength: 4 }),
@@ -33,8 +33,8 @@ test('any key over any parts gives the MAC of node:crypto, whichever engine make
   )
 })
 
-test('HKDF over it is that of node:crypto', () => {
-  fc.assert(
+test('HKDF over it is that of node:crypto', async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 80 }),
       fc.uint8Array({ maxLength: 80 }),

@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { loadNodeFfi, type NodeFfi } from '@myelin/base/system'
 import { sha256 } from '@myelin/crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hashThatAgrees } from '../src/hashes/kdf.ts'
 import { engineDataBytesMax, opensslSha256, sha256Over } from '../src/hashes/openssl-sha256.ts'
 
 const ffi = loadNodeFfi()
 const expected = (data: Uint8Array) => new Uint8Array(createHash('sha256').update(data).digest())
 
-test('every length gives the hash of node:crypto, whichever engine makes it', () => {
+test('every length gives the hash of node:crypto, whichever engine makes it', async () => {
   const engine = opensslSha256()
   const check = (data: Uint8Array) => {
     assert.deepEqual(sha256(data), expected(data))
@@ -24,7 +24,7 @@ test('every length gives the hash of node:crypto, whichever engine makes it', ()
   for (let length = 0; length < 300; length += 1) check(new Uint8Array(length).fill(length))
   for (const more of [-65, -64, -9, -8, -1, 0, 1])
     check(new Uint8Array(engineDataBytesMax + more).fill(0xff))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 5000 }), fc.nat(5000), (data, cut) => {
       check(data)
       assert.deepEqual(sha256(data.subarray(0, cut), data.subarray(cut)), expected(data))

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   doWhile,
   encodeSigned,
@@ -67,7 +67,7 @@ function compile(writer: ModuleWriter): Small {
   return exportsOf(bytes)
 }
 
-test('constants of any size come back as they were', () => {
+test('constants of any size come back as they were', async () => {
   const property = fc.property(
     fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     fc.integer(),
@@ -80,7 +80,7 @@ test('constants of any size come back as they were', () => {
       assert.equal(compile(other).run(), short)
     },
   )
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 test('functions call others, loop and choose', () => {

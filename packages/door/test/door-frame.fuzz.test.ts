@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { hash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { mib } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type DoorFrame,
   decodeFrame,
@@ -25,9 +25,9 @@ const parts = fc.record({
   payload: fc.uint8Array({ maxLength: 300 }),
 })
 
-test('frames survive the wire, however it divides them', () => {
+test('frames survive the wire, however it divides them', async () => {
   const chunks = fc.array(fc.integer({ min: 1, max: 500 }), { minLength: 1, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(parts, { maxLength: 12 }), chunks, (sent, lengths) => {
       const wire = Buffer.concat(sent.map(encodeFrame))
       const reader = new FrameReader()
@@ -50,8 +50,8 @@ test('frames survive the wire, however it divides them', () => {
   )
 })
 
-test('no bytes of a program make the reader throw', () => {
-  fc.assert(
+test('no bytes of a program make the reader throw', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 64 })), (chunks) => {
       const reader = new FrameReader()
       for (const chunk of chunks)
@@ -112,7 +112,9 @@ test('a large frame takes one chunk and one direct read, and small frames only c
   assert.deepEqual(readsFor(Array(100).fill(2_000), 2 * mib), { chunks: 4, direct: 0 })
 })
 
-test('frames survive direct reads, however much they find', () => {
+test('frames survive direct reads, however much they find', async () => {
   const lengths = fc.array(fc.nat(300_000), { maxLength: 5 })
-  fc.assert(fc.property(lengths, fc.nat(300_000), (sent, waiting) => void readsFor(sent, waiting)))
+  await fc.assert(
+    fc.property(lengths, fc.nat(300_000), (sent, waiting) => void readsFor(sent, waiting)),
+  )
 })

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TokenBucket } from '@myelin/guard'
 import { SeededRandom, verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type DatagramControl,
   decodeControl,
@@ -55,8 +55,8 @@ const control: fc.Arbitrary<DatagramControl> = fc.oneof(
   fc.record({ kind: fc.constant('leave' as const), group: bytes(8) }),
 )
 
-test('a control message survives the wire; cut short, longer or changed it is read or refused', () => {
-  fc.assert(
+test('a control message survives the wire; cut short, longer or changed it is read or refused', async () => {
+  await fc.assert(
     fc.property(control, fc.nat(), fc.nat(255), (message, at, value) => {
       const encoded = encodeControl(message)
       assert.deepEqual(decodeControl(encoded), { ok: true, value: { ...message } })
@@ -70,9 +70,9 @@ test('a control message survives the wire; cut short, longer or changed it is re
   )
 })
 
-test('no bytes make a decoder throw', () => {
+test('no bytes make a decoder throw', async () => {
   const kind = fc.integer({ min: 0, max: 9 })
-  fc.assert(
+  await fc.assert(
     fc.property(kind, fc.uint8Array({ maxLength: 90 }), (first, rest) => {
       const any = Uint8Array.of(first, ...rest)
       decodeControl(any)
@@ -87,8 +87,8 @@ test('no bytes make a decoder throw', () => {
   )
 })
 
-test('the frames of a channel are read as they were written', () => {
-  fc.assert(
+test('the frames of a channel are read as they were written', async () => {
+  await fc.assert(
     fc.property(bytes(8), bytes(8), fc.boolean(), (answer, challenge, hasMessages) => {
       const messages = hasMessages ? messagesFrame(Uint8Array.of(1, 7, 0)) : new Uint8Array(0)
       const frames = Uint8Array.of(...addressFrames({ answer, challenge }), ...messages)
@@ -107,9 +107,9 @@ const step = fc.record({
   waitMs: fc.constantFrom(...Array<number>(30).fill(5), 50, 1_000, 61_000),
 })
 
-test('whatever happens, an unproved address costs at most three times its bytes, and a channel knows few', () => {
+test('whatever happens, an unproved address costs at most three times its bytes, and a channel knows few', async () => {
   let moves = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 100, maxLength: 400 }), (steps) => {
       let nowMs = 0
       const plenty = new TokenBucket({ perSecond: 1e9, burst: 1e9 }, 0)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { hexDecode } from '@myelin/base'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodeDelivery,
   decodeDeliveryAck,
@@ -21,8 +21,8 @@ const incarnation = fc.uint8Array({ minLength: 8, maxLength: 8 })
 const sequences = fc.nat({ max: 2 ** 31 }).map((n) => n * 2 ** 20 + (n % 1000))
 const names = fc.constantFrom('data', 'a', 'status-update', 'x'.repeat(64))
 
-test('a message, a void and a sync survive the wire', () => {
-  fc.assert(
+test('a message, a void and a sync survive the wire', async () => {
+  await fc.assert(
     fc.property(
       incarnation,
       names,
@@ -51,7 +51,7 @@ test('a message, a void and a sync survive the wire', () => {
   )
 })
 
-test('an acknowledgement survives the wire', () => {
+test('an acknowledgement survives the wire', async () => {
   const ranges = fc.array(fc.tuple(fc.nat({ max: 1000 }), fc.integer({ min: 1, max: 4096 })), {
     minLength: 1,
     maxLength: 20,
@@ -64,7 +64,7 @@ test('an acknowledgement survives the wire', () => {
     }),
     { maxLength: 5 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(incarnation, sequences, ranges, failures, (id, base, some, others) => {
       const ack = {
         incarnation: Buffer.from(id).toString('hex'),
@@ -78,8 +78,8 @@ test('an acknowledgement survives the wire', () => {
   )
 })
 
-test('any bytes are decoded or refused, and what is decoded stays within its bounds', () => {
-  fc.assert(
+test('any bytes are decoded or refused, and what is decoded stays within its bounds', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       const delivery = decodeDelivery(bytes)
       if (delivery.ok) {

@@ -24,7 +24,7 @@ import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
 import { verifyEvidence } from '@myelin/guard'
 import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
 import { patientMs, verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { mailAgainMs, mailNeverMs } from '../src/mailbox/limits.ts'
 import { givenMs } from '../src/relay/limits.ts'
 
@@ -200,7 +200,7 @@ test('a mail that a relay keeps is known by its key when it is sent again', asyn
 
 test('what a relay repeats, reorders and invents changes nothing', { tags: ['slow'] }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.infiniteStream(fc.nat()), async (numbers) => {
+    fc.property(fc.iterator(fc.nat(), { minLength: Infinity }), async (numbers) => {
       const draw = (below: number) => (numbers.next().value as number) % below
       const world = await RelayWorld.open()
       const { alice, bob } = world

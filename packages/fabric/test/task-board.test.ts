@@ -4,7 +4,7 @@ import { TaskBoard } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import type { TaskAssignment } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 verifies('R078')
 
@@ -85,14 +85,14 @@ test('a task that everyone fails is given up, not handed out for ever', () => {
   assert.equal(board.isSettled, true)
 })
 
-test('whatever happens, no task is done twice, lost, or held by two workers', () => {
+test('whatever happens, no task is done twice, lost, or held by two workers', async () => {
   const workers = [anna, bert, carl]
   const step = fc.tuple(
     fc.constantFrom('assign', 'report', 'lost', 'reject', 'expire'),
     fc.nat(2),
     fc.nat(3),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const board = new TaskBoard({ attemptsMax: 1000 })
       const ids = ['a', 'b', 'c', 'd']

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodePublication,
   decodeSubscriptions,
@@ -18,10 +18,10 @@ const pattern = fc.oneof(
   fc.constant('*'),
 )
 
-test('publications and subscriptions survive the wire', () => {
+test('publications and subscriptions survive the wire', async () => {
   const type = fc.constantFrom('data', 'status-update')
   const publication = fc.record({ topic, type, payload: fc.uint8Array() }, plain)
-  fc.assert(
+  await fc.assert(
     fc.property(publication, (frame) => {
       assert.deepEqual(decodePublication(encodePublication(frame)), { ok: true, value: frame })
     }),
@@ -35,15 +35,15 @@ test('publications and subscriptions survive the wire', () => {
     },
     plain,
   )
-  fc.assert(
+  await fc.assert(
     fc.property(subscriptions, (frame) => {
       assert.deepEqual(decodeSubscriptions(encodeSubscriptions(frame)), { ok: true, value: frame })
     }),
   )
 })
 
-test('any bytes of a peer are decoded or refused, never thrown at', () => {
-  fc.assert(
+test('any bytes of a peer are decoded or refused, never thrown at', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
       decodePublication(bytes)
       const frame = decodeSubscriptions(bytes)
@@ -53,9 +53,9 @@ test('any bytes of a peer are decoded or refused, never thrown at', () => {
   )
 })
 
-test('the table finds whom a plain comparison of all patterns finds, each once', () => {
+test('the table finds whom a plain comparison of all patterns finds, each once', async () => {
   const listeners = fc.array(fc.tuple(pattern, fc.nat({ max: 5 })))
-  fc.assert(
+  await fc.assert(
     fc.property(listeners, listeners, topic, (added, removed, name) => {
       const table = new TopicTable<number>()
       const model = new Map<string, [string, number]>()

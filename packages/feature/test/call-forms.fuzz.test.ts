@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { packedCall, readJson, toJsonForm } from '@myelin/feature/calls'
 import { MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const { encode: pack } = packedCall(new Uint8Array())
 
@@ -25,7 +25,7 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }))
 
-test('a value comes back the same through JSON and through MessagePack', () => {
+test('a value comes back the same through JSON and through MessagePack', async () => {
   const check = (given: unknown) => {
     assert.deepEqual(readJson(JSON.stringify(toJsonForm(given, true))), given)
     const sent = { list: [given, { before: given, last: given }] }
@@ -33,7 +33,7 @@ test('a value comes back the same through JSON and through MessagePack', () => {
     assert.deepEqual(params, sent)
     assert.deepEqual(values.packed('list', 1, 'last'), pack(given))
   }
-  fc.assert(fc.property(value, check), { numRuns: 60 })
+  await fc.assert(fc.property(value, check), { numRuns: 60 })
 })
 
 test('what would change is refused', () => {

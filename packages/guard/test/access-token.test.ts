@@ -12,7 +12,7 @@ import {
 } from '@myelin/guard'
 import { type AgentId, AgentKeys, hasCapabilities, MemoryKey } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const keys = Array.from({ length: 5 }, () => AgentKeys.generate(systemRandom))
 const [issuer, alice, bob, carol, server] = keys as [
@@ -146,7 +146,7 @@ test('whatever is lent on is never more than was lent', async () => {
     expiresMs: fc.integer({ min: 51, max: 100 }),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(block, { minLength: 2, maxLength: 5 }), async (blocks) => {
+    fc.property(fc.array(block, { minLength: 2, maxLength: 5 }), async (blocks) => {
       let signer = issuer
       let token: Uint8Array | undefined
       let before: Access | undefined

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { attacks, daySeconds, habits, replay } from '@myelin/fixtures/guard/traces'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { addToSum } from '../src/detectors/cumulative-sum.ts'
 import { DistinctCount } from '../src/detectors/distinct-count.ts'
 import { LeakyBucket } from '../src/detectors/leaky-bucket.ts'
@@ -78,8 +78,8 @@ test('a shift of one deviation is found by the sum of many samples', () => {
 
 test('different values are counted to within a few percent, whatever their number', {
   tags: ['slow'],
-}, () => {
-  fc.assert(
+}, async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 20_000 }),
       fc.uint8Array({ minLength: 16 }),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { judgementSteps, judgePeer, type PeerFacts } from '@myelin/guard'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const valid = { state: 'valid', capabilities: 0x02, expiresMs: 1000 } as const
 const nothing: PeerFacts = {
@@ -66,7 +66,7 @@ test('the policy engine is asked for nobody who is refused anyway', () => {
   assert.equal(asked, 1)
 })
 
-test('a fact that speaks against a peer never lets it in', () => {
+test('a fact that speaks against a peer never lets it in', async () => {
   const certificate = fc.constantFrom<PeerFacts['certificate']>(
     { state: 'unneeded' },
     { state: 'missing' },
@@ -85,7 +85,7 @@ test('a fact that speaks against a peer never lets it in', () => {
     const judgement = judgePeer(one)
     return judgement.isAdmitted ? judgementSteps.length : judgementSteps.indexOf(judgement.step)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(facts, (one) => {
       assert.ok(order({ ...one, block: 'removed' }) <= order(one))
       assert.ok(order({ ...one, isSelf: true }) === 0)

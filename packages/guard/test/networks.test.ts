@@ -12,7 +12,7 @@ import {
 } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const at = (ip: string) => `/${ip.includes(':') ? 'ip6' : 'ip4'}/${ip}/tcp/4001`
 
@@ -92,9 +92,9 @@ test('a person is asked whether one address or its network is meant', () => {
     assert.equal(networkProblem(clear), undefined, clear)
 })
 
-test('the lists agree with those of the runtime', () => {
+test('the lists agree with those of the runtime', async () => {
   const ip = fc.oneof(fc.ipV4(), fc.ipV6())
-  fc.assert(
+  await fc.assert(
     fc.property(ip, ip, fc.nat(128), (network, address, bits) => {
       const isV4 = isIPv4(network)
       const prefix = isV4 ? bits % 33 : bits

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defaultRules, explainPolicy, readPolicyDocument } from '@myelin/guard'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const document = {
   roles: {
@@ -78,8 +78,8 @@ test('all faults of a document are told at once, each with its place and its men
   assert.match(read.faults[8]?.expected ?? '', /log, alert, limit, quarantine, block$/)
 })
 
-test('no document makes the reader throw', () => {
-  fc.assert(
+test('no document makes the reader throw', async () => {
+  await fc.assert(
     fc.property(fc.anything({ withBigInt: true, withDate: true }), (value) => {
       for (const section of [
         value,

@@ -9,13 +9,13 @@ import {
   publicKeyOf,
   shortAgentId,
 } from '@myelin/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 
 const key = fc.uint8Array({ minLength: 32, maxLength: 32 })
 
-test('every key has one id and every id one key', () => {
-  fc.assert(
+test('every key has one id and every id one key', async () => {
+  await fc.assert(
     fc.property(key, (publicKey) => {
       const agent = agentIdOf(publicKey)
       assert.match(agent, /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/)
@@ -43,8 +43,8 @@ test('what is not exactly an id is refused with its fault', () => {
     assert.deepEqual(parseAgentId(text), { ok: false, fault }, text)
 })
 
-test('text of any kind is refused or is an id, and never throws', () => {
-  fc.assert(
+test('text of any kind is refused or is an id, and never throws', async () => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: anyCharacter, maxLength: 200 }),
       (text) => typeof parseAgentId(text).ok === 'boolean',

@@ -15,7 +15,7 @@ import {
   recordKeyAlgorithms,
 } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const keys = AgentKeys.generate(systemRandom)
 const plain: PeerRecordFields = {
@@ -68,8 +68,8 @@ const fields: fc.Arbitrary<PeerRecordFields> = fc.record({
   ),
 })
 
-test('any record survives the wire and has one encoding', () => {
-  fc.assert(
+test('any record survives the wire and has one encoding', async () => {
+  await fc.assert(
     fc.property(fields, (one) => {
       const record = createPeerRecord(keys, one)
       const decoded = decodePeerRecord(record.encoded)
@@ -231,10 +231,12 @@ test('a record is valid from its making, give or take the skew, until it expires
   assert.equal(at(-1, 0), 'record_not_yet_valid')
 })
 
-test('bytes of any kind are refused or are a record, and never throw', () => {
+test('bytes of any kind are refused or are a record, and never throw', async () => {
   const { encoded } = createPeerRecord(keys, full)
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => !decodePeerRecord(bytes).ok))
-  fc.assert(
+  await fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => !decodePeerRecord(bytes).ok),
+  )
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(encoded.length - 1), fc.nat(255)), { minLength: 1, maxLength: 5 }),
       (edits) => {

@@ -20,7 +20,7 @@ import {
   sealMail,
 } from '@myelin/identity'
 import { decodeEnvelope, type Envelope, encodeEnvelope } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as hpke from 'hpke'
 
 const nowMs = 1_800_000_000_000
@@ -189,7 +189,7 @@ test('an agent without a mail key gets none, and an agent with its key in a prov
 
 test('any payload comes out as it went in, with little around it', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 5000 }), async (payload) => {
+    fc.property(fc.uint8Array({ maxLength: 5000 }), async (payload) => {
       const sealed = await seal(alice, bob, { payload })
       assert.ok(sealed.length <= sealedMailOverheadBytesMax + payload.length * 1.125)
       const opened = open(sealed)

@@ -17,7 +17,7 @@ import {
 } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
 import { decodeEnvelope, type Message } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { batchSigningBytes } from '../src/mail/signed-batch.ts'
 
 verifies('R032')
@@ -48,14 +48,14 @@ function isTaken(batches: VerifiedBatches, { proof, envelope }: BatchedEnvelope)
 
 test('the envelopes of a batch prove themselves in any order, whatever came before', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const orders = counts.chain((count) =>
     fc.shuffledSubarray(
       Array.from({ length: count }, (_, i) => i),
       { minLength: 1 },
     ),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(counts, orders, (count, order) => {
       const sealed = sealBatch(messagesOf(count), ann)
       const batches = new VerifiedBatches(4)
@@ -81,8 +81,8 @@ test('the tree is that of RFC 6962, and its root is what is signed', () => {
 
 test('no byte of a proof or an envelope can be changed, whether the batch is known or not', {
   tags: ['slow'],
-}, () => {
-  fc.assert(
+}, async () => {
+  await fc.assert(
     fc.property(
       counts,
       fc.nat(),
@@ -126,11 +126,11 @@ test('a proof serves no other envelope, no other sender and no other batch', () 
   }
 })
 
-test('what cannot be a proof is refused, and what can is cut at its end', () => {
+test('what cannot be a proof is refused, and what can is cut at its end', async () => {
   const malformed = { ok: false, fault: 'batch_malformed' }
   for (const head of [[], [0, 0], [1, 0], [65, 0], [3, 3], [2, 0]])
     assert.deepEqual(splitBatched(Uint8Array.from(head)), malformed)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       const split = splitBatched(bytes)
       if (!split.ok) return

@@ -13,7 +13,7 @@ import {
   type TrustEntry,
   TrustStore,
 } from '@myelin/identity'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 import { tokensOpenMax } from '../src/limits.ts'
 import { StoredDocument } from '../src/stored-document.ts'
@@ -267,14 +267,14 @@ test('one mistyped character of a token is noticed', async () => {
 test('text of any kind is refused or is a token, and never throws', async () => {
   const text = await (await JoinTokenBook.open(memoryStore())).issue(issue)
   const body = base64urlDecode(text.slice('myelin-join-'.length)) as Uint8Array
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.string({ unit: anyCharacter, maxLength: 300 }),
       (rest) => !decodeJoinToken(`myelin-join-${rest}`).ok,
     ),
   )
-  fc.assert(fc.property(fc.string({ maxLength: 300 }), (any) => !decodeJoinToken(any).ok))
-  fc.assert(
+  await fc.assert(fc.property(fc.string({ maxLength: 300 }), (any) => !decodeJoinToken(any).ok))
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.nat(body.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }),
       (edits) => {

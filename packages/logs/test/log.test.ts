@@ -9,7 +9,7 @@ import {
   wantsColour,
 } from '@myelin/logs'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 
 verifies('R149')
@@ -248,7 +248,7 @@ test('a stream sink writes whole lines and leaves the stream to its owner', () =
   assert.match(written[0] ?? '', /^\{"time":"\d{4}-.*"event":"x"\}\n$/)
 })
 
-test('any fields at all give exactly one line of JSON', () => {
+test('any fields at all give exactly one line of JSON', async () => {
   const { logger, lines } = capture()
   const fields = fc.dictionary(
     fc.string({ unit: anyCharacter }),
@@ -261,7 +261,7 @@ test('any fields at all give exactly one line of JSON', () => {
       withObjectString: true,
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fields, (given) => {
       lines.length = 0
       logger.log('info', 'x', given)

@@ -9,7 +9,7 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { MemoryMailStore } from '@myelin/fabric'
 import { all, newWorld, readKeptMax, step } from '@myelin/fixtures/mail/mail-steps'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MailDatabase } from '../src/mail-database.ts'
 
 test('mail on disk is as mail in memory, through restarts', { tags: ['slow'] }, async () => {
@@ -17,7 +17,7 @@ test('mail on disk is as mail in memory, through restarts', { tags: ['slow'] }, 
   let files = 0
   try {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.tuple(step, fc.nat(9)), { maxLength: 60, size: 'max' }),
         async (steps) => {
           files += 1

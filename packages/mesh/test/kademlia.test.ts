@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { agentKey, nameKey, prefixKey, topicKey } from '@myelin/mesh'
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Kademlia } from '../src/kademlia/kademlia.ts'
 import { distance, keysOf } from '../src/kademlia/keys.ts'
 import { decodeRouting, encodeRouting, flags } from '../src/kademlia/message.ts'
@@ -33,7 +33,7 @@ const presenceOf = ({ agent }: AgentKeys, fields: Partial<PresenceBody> = {}) =>
   )
 const [ann, ben] = keys as [AgentKeys, AgentKeys]
 
-test('the routing table returns its nearest contacts, as sorting all of them does', () => {
+test('the routing table returns its nearest contacts, as sorting all of them does', async () => {
   const sizes = fc.tuple(
     fc.nat(199),
     fc.integer({ min: 1, max: 12 }),
@@ -48,7 +48,7 @@ test('the routing table returns its nearest contacts, as sorting all of them doe
     const sorted = table.all().sort((one, other) => far(one) - far(other))
     assert.deepEqual(table.nearest(position, count).map(far), sorted.slice(0, count).map(far))
   })
-  fc.assert(property, { seed: 1, numRuns: 60 })
+  await fc.assert(property, { seed: 1, numRuns: 60 })
 })
 
 test('invented contacts displace none that was met', () => {

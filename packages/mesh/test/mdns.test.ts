@@ -7,7 +7,7 @@ import { MeshKey } from '@myelin/identity'
 import { mdns } from '@myelin/mesh'
 import { VirtualClock } from '@myelin/testkit'
 import { decode, encode } from 'dns-packet'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeDnsSd } from '../src/discovery/dns-sd.ts'
 import { Lan, Listener } from './lan.ts'
 
@@ -162,7 +162,7 @@ test('no packet makes it throw', async () => {
     }),
   )
   await fc.assert(
-    fc.asyncProperty(packet, async (bytes) => {
+    fc.property(packet, async (bytes) => {
       lan.inject(bytes)
       await clock.advance(10)
     }),

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Position } from '../src/position.ts'
 import { drawGraph, inOrder } from '../src/topology/graph.ts'
 import { positionsMax } from '../src/topology/limits.ts'
@@ -105,12 +105,12 @@ test('of equal ways the fastest first step is taken', () => {
   assert.equal(by(right), right)
 })
 
-test('whatever the names, every graph is whole and the same for all', () => {
+test('whatever the names, every graph is whole and the same for all', async () => {
   const name = fc
     .array(fc.constantFrom('a', 'b', '', 'c'), { minLength: 1, maxLength: 4 })
     .map((parts) => parts.join('/'))
   const names = fc.array(name, { minLength: 1, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.constantFrom(...topologyShapes), (given, shape) => {
       const sites = sitesOf(given)
       const ordered = inOrder(sites)
@@ -122,13 +122,13 @@ test('whatever the names, every graph is whole and the same for all', () => {
   )
 })
 
-test('whoever cannot be called is at the edge, where somebody can be called by it', () => {
+test('whoever cannot be called is at the edge, where somebody can be called by it', async () => {
   const member = fc.record({
     isHidden: fc.boolean(),
     cluster: fc.constantFrom('', 'a/', 'a/b/', 'c/'),
   })
   const members = fc.array(member, { minLength: 1, maxLength: 40 })
-  fc.assert(
+  await fc.assert(
     fc.property(members, fc.constantFrom('star', 'hierarchical'), (given, shape) => {
       const all = [{ isHidden: false, cluster: 'c/' }, ...given]
       const sites = sitesOf(all.map(({ cluster }, i) => `${cluster}${i}`))

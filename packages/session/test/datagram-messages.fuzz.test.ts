@@ -10,10 +10,10 @@ import {
   readDatagramMessages,
   SessionError,
 } from '@myelin/session'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
-test('messages come out as they went in, until one does not fit', () => {
-  fc.assert(
+test('messages come out as they went in, until one does not fit', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 400 }),
       fc.array(fc.uint8Array({ maxLength: 150 }), { maxLength: 12 }),
@@ -37,7 +37,7 @@ test('messages come out as they went in, until one does not fit', () => {
   )
 })
 
-test('bytes of any kind are read or refused; what is read accounts for every byte', () => {
+test('bytes of any kind are read or refused; what is read accounts for every byte', async () => {
   const judged = { read: 0, refused: 0 }
   const varint = fc.constantFrom(
     [0],
@@ -48,7 +48,7 @@ test('bytes of any kind are read or refused; what is read accounts for every byt
     [0xc0, 0, 0, 0, 0, 0, 0, 0],
   )
   const pieces = fc.array(fc.oneof(varint, fc.array(fc.nat(255), { maxLength: 3 })))
-  fc.assert(
+  await fc.assert(
     fc.property(pieces, (parts) => {
       const bytes = Uint8Array.from(parts.flat())
       const read = readDatagramMessages(bytes)
@@ -83,7 +83,7 @@ test('a length beyond the datagram, or cut off, is refused', () => {
   assert.deepEqual(readDatagramMessages(new Uint8Array(0)), { ok: true, value: [] })
 })
 
-test('no bytes make an opener throw or move, and the honest datagram opens afterwards', () => {
+test('no bytes make an opener throw or move, and the honest datagram opens afterwards', async () => {
   const secret = Uint8Array.from(randomBytes(32))
   const sealers = [
     new DatagramSealer('aes-256-gcm', secret.slice()),
@@ -93,7 +93,7 @@ test('no bytes make an opener throw or move, and the honest datagram opens after
     (isGroup) => new DatagramOpener('aes-256-gcm', secret.slice(), { isGroup, sendersMax: 2 }),
   )
   const start = fc.constantFrom([0x11, 0], [0x12, 0], [0x12, 1, 0, 0, 0, 3], [0x11, 255], [])
-  fc.assert(
+  await fc.assert(
     fc.property(start, fc.uint8Array({ maxLength: 80 }), (head, rest) => {
       const bytes = Uint8Array.from([...head, ...rest])
       for (const opener of openers) assert.equal(opener.open(bytes).ok, false)

@@ -11,7 +11,7 @@ import {
 } from '@myelin/session'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { encodePacket } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeEarlyHello } from '../src/handshake/early-data.ts'
 import { Interceptor, type Rule } from './interceptor.ts'
 import { type Party, party, until } from './pair.ts'
@@ -121,9 +121,9 @@ test('a side that refuses its peer neither sends nor takes early data', async ()
   }
 })
 
-test('no bytes make the decoder of early data throw', () => {
+test('no bytes make the decoder of early data throw', async () => {
   const head = Uint8Array.from({ length: 18 }, () => 0)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40, max: 4 }), (rest) => {
       const decoded = decodeEarlyHello(Uint8Array.of(...head, ...rest))
       return !decoded.ok || decoded.value.early.message.type !== ''

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { type Priority, priorities, type SessionStream } from '@myelin/session'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   byteAt,
   completeness,

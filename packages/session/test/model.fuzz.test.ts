@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys } from '@myelin/identity'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { byteAt, Model } from './model.ts'
 import { commands, runCommands } from './model-commands.ts'
 import { World } from './model-world.ts'
@@ -26,7 +26,7 @@ test('sessions and streams do what the model says, in any order of events', {
   verifies('R101', 'R292', 'R157')
   const keys = { near: AgentKeys.generate(systemRandom), far: AgentKeys.generate(systemRandom) }
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       options,
       fc.commands(commands, { maxCommands: commandsMax, size: 'max' }),
       async (chosen, steps) => {

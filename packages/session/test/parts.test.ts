@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { builtInTypes, messageFlags } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { closeCodes, codeOfNumber, explanations, type SessionErrorCode } from '../src/errors.ts'
 import * as limits from '../src/limits.ts'
 import { ReceiveCredit, SendCredit } from '../src/messages/credit.ts'
@@ -38,12 +38,12 @@ test('credit is a limit on all that was ever sent, and only rises', () => {
   assert.equal(credit.available, 130)
 })
 
-test('a sender that keeps to announced limits is never refused, and a window is never exceeded', () => {
+test('a sender that keeps to announced limits is never refused, and a window is never exceeded', async () => {
   verifies('R023')
   const steps = fc.array(fc.record({ send: fc.nat(2_000), take: fc.nat(2_000) }), {
     maxLength: 200,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 16, max: 4_096 }),
       steps,
@@ -166,8 +166,8 @@ const first = (id: number, flags: number, payload: Uint8Array) => ({
   payload,
 })
 
-test('parts are joined in order, whatever their sizes', () => {
-  fc.assert(
+test('parts are joined in order, whatever their sizes', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 50 }), { minLength: 2, maxLength: 20 }),
       (parts) => {
@@ -300,9 +300,9 @@ const abilities: fc.Arbitrary<Abilities> = fc
     ...rest,
   }))
 
-test('a choice is what both sides can, the best of it, and fails only where there is nothing in common', () => {
+test('a choice is what both sides can, the best of it, and fails only where there is nothing in common', async () => {
   verifies('R012', 'R034', 'R035')
-  fc.assert(
+  await fc.assert(
     fc.property(abilities, abilities, (initiator, responder) => {
       const choice = chooseFrom(offerOf(initiator), responder)
       const versions = [1, 2, 3, 4, 5, 6, 7, 8, 9].filter((v) =>

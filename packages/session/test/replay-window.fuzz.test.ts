@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ReplayWindow } from '../src/datagrams/replay-window.ts'
 
 verifies('R016')
@@ -33,9 +33,9 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.integer({ min: 0, max: 2 ** 40 }) },
 )
 
-test('every counter passes once within the window, in any order, and never below it', () => {
+test('every counter passes once within the window, in any order, and never below it', async () => {
   const judged = { fresh: 0, seen: 0, late: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(0, 31, 1_023, 2 ** 32 - 5, 2 ** 53 - 2 ** 50),
       fc.array(fc.tuple(step, fc.boolean()), { maxLength: 300, size: 'max' }),

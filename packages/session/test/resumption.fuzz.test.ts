@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { awaitHandshake, Resumptions, resumeHandshake, type Ticket } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { party } from './pair.ts'
 
 function sides() {
@@ -26,8 +26,8 @@ function sides() {
 
 const anything = fc.uint8Array({ maxLength: 300 })
 
-test('a first message of any bytes behind a ticket that is there never resumes', () => {
-  fc.assert(
+test('a first message of any bytes behind a ticket that is there never resumes', async () => {
+  await fc.assert(
     fc.property(anything, fc.boolean(), (rest, isKnown) => {
       const { far, ticket, nowMs } = sides()
       const id = isKnown ? ticket.id : new Uint8Array(16)
@@ -36,7 +36,7 @@ test('a first message of any bytes behind a ticket that is there never resumes',
       assert.deepEqual(step.send, Uint8Array.of(0))
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (bytes) => {
       const { far, nowMs } = sides()
       assert.notEqual(awaitHandshake(far).receive(bytes, nowMs).kind, 'established')
@@ -44,8 +44,8 @@ test('a first message of any bytes behind a ticket that is there never resumes',
   )
 })
 
-test('an answer of any bytes is a refusal, or declines', () => {
-  fc.assert(
+test('an answer of any bytes is a refusal, or declines', async () => {
+  await fc.assert(
     fc.property(anything, (bytes) => {
       const { near, ticket, nowMs } = sides()
       const { next } = resumeHandshake(near, ticket, nowMs)
@@ -55,8 +55,8 @@ test('an answer of any bytes is a refusal, or declines', () => {
   )
 })
 
-test('a confirmation of any bytes is refused', () => {
-  fc.assert(
+test('a confirmation of any bytes is refused', async () => {
+  await fc.assert(
     fc.property(fc.oneof(anything, fc.uint8Array({ minLength: 32, maxLength: 32 })), (bytes) => {
       const { near, far, ticket, nowMs } = sides()
       const { send, next } = resumeHandshake(near, ticket, nowMs)

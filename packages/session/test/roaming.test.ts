@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { moveTimeoutMs, unacknowledgedBytesMax } from '../src/limits.ts'
 import { RoamingStream } from '../src/roaming/roaming-stream.ts'
 import { SentBytes } from '../src/roaming/sent-bytes.ts'
@@ -48,7 +48,7 @@ test('messages, requests and streams survive connections that die at any byte', 
     await near.close()
     await until(() => bob.environment.movers.size === 0)
   }
-  await fc.assert(fc.asyncProperty(cuts, survives), { numRuns: 15 })
+  await fc.assert(fc.property(cuts, survives), { numRuns: 15 })
 })
 
 test('a request that was recorded or changed moves nothing', async () => {

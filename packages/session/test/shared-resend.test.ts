@@ -10,7 +10,7 @@ import { aeadEngine, aes256Gcm } from '@myelin/crypto'
 import { acceptSession, defaultAbilities, dialSession, type Session } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
 import { type ByteStream, tcp } from '@myelin/transport'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SharedBatch } from '../src/bulk.ts'
 import { acknowledgeMs } from '../src/limits.ts'
 import { FrameBatch } from '../src/messages/frame-batch.ts'
@@ -82,7 +82,7 @@ for (const [name, settings] of Object.entries({
       await Promise.all(sessions.map((session) => session.close()))
     }
     const cuts = fc.array(fc.nat(190_000), { minLength: 1, maxLength: 2 })
-    await fc.assert(fc.asyncProperty(cuts, survives), { numRuns: 5 })
+    await fc.assert(fc.property(cuts, survives), { numRuns: 5 })
     assert.ok(repeats.callCount() > 0 && repeats.calls.every(({ result }) => result !== undefined))
   })
 

@@ -10,7 +10,7 @@ import {
   type Operation,
   type Value,
 } from '@myelin/testkit/histories'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 type History = readonly Operation<KeyValueCall>[]
 
@@ -25,8 +25,8 @@ const small: Shape = { clients: 3, calls: 6, keys: ['x'], values: 2 }
 const large: Shape = { clients: 8, calls: 200, keys: ['x', 'y', 'z'], values: 4 }
 const seeds = fc.nat({ max: 2 ** 31 })
 
-test('what a real object answers is accepted, with an order that explains it', () => {
-  fc.assert(
+test('what a real object answers is accepted, with an order that explains it', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const history = record(new SeededRandom(seed), large)
       const result = checkHistory(keyValueStore, history)
@@ -41,9 +41,9 @@ test('what a real object answers is accepted, with an order that explains it', (
 
 test('with a changed answer, the verdict is that of a search through all orders', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const verdicts = { linearizable: 0, not_linearizable: 0, unknown: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const random = new SeededRandom(seed)
       const history = changeAnswer(record(random, small), random)

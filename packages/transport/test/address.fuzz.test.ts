@@ -10,7 +10,7 @@ import {
   tlsEndpoint,
   websocketEndpoint,
 } from '@myelin/transport'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
 
 const piece = fc.oneof(
@@ -20,8 +20,8 @@ const piece = fc.oneof(
   fc.string({ unit: anyCharacter }),
 )
 
-test('no text makes the reader throw, and what it accepts reads the same again', () => {
-  fc.assert(
+test('no text makes the reader throw, and what it accepts reads the same again', async () => {
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), fc.boolean(), (pieces, withSlashes) => {
       const text = withSlashes ? `/${pieces.join('/')}` : pieces.join('')
       splitPeer(text)
@@ -36,10 +36,10 @@ test('no text makes the reader throw, and what it accepts reads the same again',
   )
 })
 
-test('whatever follows a port is read into itself, with the same endpoint, or refused', () => {
+test('whatever follows a port is read into itself, with the same endpoint, or refused', async () => {
   const suffix = fc.array(fc.constantFrom('tls', 'ws', 'wss', 'sni', 'a.example'), { maxLength: 5 })
   let accepted = 0
-  fc.assert(
+  await fc.assert(
     fc.property(suffix, (parts) => {
       const parsed = parseAddress(['/ip4/192.0.2.1/tcp/1', ...parts].join('/'))
       if (!parsed.ok) return
@@ -60,8 +60,8 @@ test('whatever follows a port is read into itself, with the same endpoint, or re
   assert.ok(accepted > 50, `${accepted} were accepted`)
 })
 
-test('every absolute path survives its address', () => {
-  fc.assert(
+test('every absolute path survives its address', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', minLength: 1, maxLength: 60 }), (name) => {
       const path = `/run/${name}x`
       fc.pre(!path.includes('\0') && path.isWellFormed() && ipcAddress(path).length <= 1_024)
@@ -70,15 +70,15 @@ test('every absolute path survives its address', () => {
   )
 })
 
-test('every ip address and port survives its address', () => {
+test('every ip address and port survives its address', async () => {
   const port = fc.integer({ min: 0, max: 65_535 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV4(), port, (host, number) => {
       const expected = { ok: true, value: { host, port: number, family: 4 } }
       assert.deepEqual(tcpEndpoint(tcpAddress(host, number)), expected)
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.ipV6(), port, (host, number) => {
       const endpoint = tcpEndpoint(tcpAddress(host, number))
       assert.ok(endpoint.ok)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MemoryStream } from '../src/memory/memory-stream.ts'
 import { MovingStream } from '../src/shm/moving-stream.ts'
 
@@ -93,7 +93,7 @@ const scripts = <Rare extends string>(...rare: Rare[]) =>
 
 test('whenever a stream moves or fails to, all bytes arrive in order, and then the end', async () => {
   await fc.assert(
-    fc.asyncProperty(scripts('pause', 'end', 'miss'), async (script) => {
+    fc.property(scripts('pause', 'end', 'miss'), async (script) => {
       const { leader, follower, play } = scene()
       await play(script)
       assert.deepEqual(leader.received, follower.sent)
@@ -106,7 +106,7 @@ test('whenever a stream moves or fails to, all bytes arrive in order, and then t
 
 test('a stream that is destroyed during a move closes once on both sides, without a gap', async () => {
   await fc.assert(
-    fc.asyncProperty(scripts('pause', 'end', 'destroy'), async (script) => {
+    fc.property(scripts('pause', 'end', 'destroy'), async (script) => {
       const { leader, follower, play } = scene()
       await play(script)
       for (const [{ received, events }, { sent }] of [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeCaller, decodeProxyStart } from '../src/tcp/proxy-header.ts'
 
 const bytes = (hex: string) => Uint8Array.from(Buffer.from(hex.replaceAll(' ', ''), 'hex'))
@@ -40,9 +40,9 @@ test('what is no such header is refused by name', () => {
   assert.deepEqual(start, { ok: false, fault: 'proxy_length' })
 })
 
-test('no bytes make the reader throw', () => {
+test('no bytes make the reader throw', async () => {
   const start = fc.uint8Array({ maxLength: 20 })
-  fc.assert(
+  await fc.assert(
     fc.property(start, fc.uint8Array({ maxLength: 64 }), fc.nat(255), (head, fields, family) => {
       decodeProxyStart(head)
       decodeCaller({ command: 'proxy', family, length: fields.length }, fields)

@@ -7,7 +7,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { noOpenssl, packageQuic } from '@myelin/fixtures/transports/quic-engines'
 import { eventually } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { quicUnprovenMax } from '../src/limits.ts'
 import {
   cookieOfMark,
@@ -151,7 +151,10 @@ test('damaged and invented packets end no connection and begin none', {
     .tuple(fc.nat(4), fc.uint8Array({ maxLength: 60 }))
     .map(([kind, rest]) => Buffer.concat([Buffer.of(15, kind), id, rest]))
   const invented = fc.uint8Array({ maxLength: 1_400 })
-  const samples = fc.sample(fc.oneof(damaged, beside, invented), { numRuns: 600, seed: 20_260_101 })
+  const samples = await fc.sample(fc.oneof(damaged, beside, invented), {
+    numRuns: 600,
+    seed: 20_260_101,
+  })
   for (const [index, sample] of samples.entries()) {
     for (const { udp } of [server, client]) stranger.send(sample, udp.port, host)
     if (index % 20 === 0) await new Promise((resolve) => setImmediate(resolve))

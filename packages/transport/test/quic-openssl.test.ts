@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { quic, TransportError } from '@myelin/transport'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { AddressCookies } from '../src/quic/openssl/address-cookies.ts'
 import { hasQuicFixes } from '../src/quic/openssl/openssl-choice.ts'
 import {
@@ -145,7 +145,7 @@ test('the certificate is self-signed and proves the Ed25519 key in it', async ()
   const forged = Uint8Array.from(certificate)
   forged[at] = (forged[at] as number) ^ 1
   assert.equal(provenKeyOf(forged), undefined)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(certificate.length - 1), fc.nat(255), fc.nat(400), (at, value, length) => {
       const damaged = Uint8Array.from(certificate)
       damaged[at] = value

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { concatBytes } from '@myelin/base'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { RingReader, RingWriter, ringControlWords } from '../src/shm/shm-ring.ts'
 
 const capacity = 16
@@ -28,10 +28,10 @@ const step = fc.oneof(
   fc.record({ pull: fc.integer({ min: 1, max: 24 }) }),
 )
 
-test('whatever the order of pushes and pulls, a ring is a queue of bytes', () => {
+test('whatever the order of pushes and pulls, a ring is a queue of bytes', async () => {
   // Starts just below 2^32 and 2^31 too, so that the indices wrap and change their sign.
   const start = fc.constantFrom(0, 5, -3, -capacity, 2 ** 31 - 7)
-  fc.assert(
+  await fc.assert(
     fc.property(start, fc.array(step, { maxLength: 60 }), (from, steps) => {
       const { writer, reader } = pair(from)
       let queue: number[] = []
@@ -72,9 +72,9 @@ test('a chunk that was pulled is not touched by later writes', () => {
   assert.deepEqual(concatBytes(...pulled), concatBytes(...sent))
 })
 
-test('no words of the other side make a ring read or write beyond what it may', () => {
+test('no words of the other side make a ring read or write beyond what it may', async () => {
   const word = fc.record({ at: fc.nat(ringControlWords - 1), value: fc.integer() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(step, word), { maxLength: 60 }), (steps) => {
       const { control, writer, reader } = pair()
       for (const action of steps) {

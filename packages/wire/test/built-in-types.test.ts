@@ -8,7 +8,7 @@ import {
   builtInMessageTypes,
   builtInTypes,
 } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const body = new Uint8Array([1, 2, 3])
 
@@ -198,7 +198,7 @@ test('what the receiver would refuse, the sender is told before it sends', () =>
   assert.throws(() => builtInTypes.heartbeat.encode(heartbeat), /sentMs must be a whole number/)
 })
 
-test('any bytes decode to a payload that encodes again, or to a fault', () => {
+test('any bytes decode to a payload that encodes again, or to a fault', async () => {
   verifies('R033')
   const damaged = fc
     .tuple(fc.constantFrom(...names), fc.nat(), fc.nat(255))
@@ -209,7 +209,7 @@ test('any bytes decode to a payload that encodes again, or to a fault', () => {
       return [name, bytes] as const
     })
   const arbitrary = fc.tuple(fc.constantFrom(...names), fc.uint8Array({ maxLength: 40 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, arbitrary), ([name, bytes]) => {
       const decoded = builtInTypes[name].decode(bytes)
       if (decoded.ok) builtInTypes[name].encode(decoded.value as never)

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { canonicalJson, type JsonValue, parseCanonicalJson } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 test('the sample of §3.2.2 becomes the text of §3.2.3', () => {
   const value = {
@@ -74,9 +74,9 @@ test('what JSON cannot say is refused, with a code', () => {
   }
 })
 
-test('only canonical text is read, and every value survives', () => {
-  fc.assert(
-    fc.property(fc.jsonValue({ maxDepth: 4, noUnicodeString: false }), (value) => {
+test('only canonical text is read, and every value survives', async () => {
+  await fc.assert(
+    fc.property(fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }), (value) => {
       const text = canonicalJson(value as JsonValue)
       const read = parseCanonicalJson(utf8Encode(text))
       assert.ok(read.ok)

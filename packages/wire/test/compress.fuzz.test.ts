@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { concatBytes, equalBytes } from '@myelin/base'
 import { verifies } from '@myelin/testkit'
 import { compress, decompress, lz4Compress, lz4Decompress } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 verifies('R021', 'R148')
 
@@ -28,8 +28,8 @@ const repetitive = fc
     return out
   })
 
-test('LZ4 gives back whatever it took', () => {
-  fc.assert(
+test('LZ4 gives back whatever it took', async () => {
+  await fc.assert(
     fc.property(repetitive, (input) => {
       const block = new Uint8Array(input.length + Math.ceil(input.length / 255) + 16)
       const length = lz4Compress(input, block)
@@ -42,8 +42,8 @@ test('LZ4 gives back whatever it took', () => {
   )
 })
 
-test('both codecs give back whatever they compressed', () => {
-  fc.assert(
+test('both codecs give back whatever they compressed', async () => {
+  await fc.assert(
     fc.property(repetitive, fc.constantFrom('lz4', 'zstd'), (input, name) => {
       const output = compress(name, input, { thresholdBytes: 0 })
       if (output === undefined) return
@@ -54,9 +54,9 @@ test('both codecs give back whatever they compressed', () => {
   )
 })
 
-test('any bytes leave the LZ4 decompressor within its bound and without a throw', () => {
+test('any bytes leave the LZ4 decompressor within its bound and without a throw', async () => {
   const memory = new Uint8Array(1200)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(1000), (bytes, room) => {
       memory.fill(0xaa)
       const written = lz4Decompress(bytes, memory.subarray(100, 100 + room))
@@ -68,7 +68,7 @@ test('any bytes leave the LZ4 decompressor within its bound and without a throw'
   )
 })
 
-test('any bytes, and damaged ones, decompress to a bounded result or a fault', () => {
+test('any bytes, and damaged ones, decompress to a bounded result or a fault', async () => {
   const damaged = fc
     .tuple(repetitive, fc.nat(), fc.nat(255), fc.constantFrom('lz4' as const, 'zstd' as const))
     .map(([input, at, byte, name]) => {
@@ -77,7 +77,7 @@ test('any bytes, and damaged ones, decompress to a bounded result or a fault', (
       return [name, output] as const
     })
   const arbitrary = fc.tuple(fc.constantFrom('lz4', 'zstd'), fc.uint8Array({ maxLength: 100 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, arbitrary), ([name, bytes]) => {
       const output = decompress(name, bytes, { outputBytesMax: 5000 })
       assert.ok(!output.ok || output.value.length <= 5000)

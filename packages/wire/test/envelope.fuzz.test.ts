@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { decode } from '@msgpack/msgpack'
 import { equalBytes } from '@myelin/base'
 import { decodeEnvelope, type Envelope, encodeEnvelope } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const bytesOf = (length: number) => fc.uint8Array({ minLength: length, maxLength: length })
 
@@ -21,21 +21,21 @@ const envelopes: fc.Arbitrary<Envelope> = fc.record(
   { noNullPrototype: true },
 )
 
-test('every envelope survives the wire', () => {
-  fc.assert(
+test('every envelope survives the wire', async () => {
+  await fc.assert(
     fc.property(envelopes, (envelope) => {
       assert.deepEqual(decodeEnvelope(encodeEnvelope(envelope)), { ok: true, value: envelope })
     }),
   )
 })
 
-test('what decodes, encodes to the same bytes, so nothing in an envelope is left to choose', () => {
+test('what decodes, encodes to the same bytes, so nothing in an envelope is left to choose', async () => {
   const damaged = fc.tuple(envelopes, fc.nat(), fc.nat(255)).map(([envelope, at, byte]) => {
     const bytes = encodeEnvelope(envelope)
     bytes[at % bytes.length] = byte
     return bytes
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 300 })), (bytes) => {
       const decoded = decodeEnvelope(bytes)
       if (!decoded.ok) return

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodeExactMsgpack,
   encodeExactMsgpack,
@@ -32,7 +32,7 @@ const value = fc.oneof(
   fc.dictionary(key, fc.oneof(leaf, list), { noNullPrototype: true }),
 )
 
-test('texts around the length of the short form are written as MessagePack writes them', () => {
+test('texts around the length of the short form are written as MessagePack writes them', async () => {
   const property = fc.property(
     fc.string({ unit: 'binary', maxLength: 12 }),
     fc.nat(33),
@@ -44,17 +44,17 @@ test('texts around the length of the short form are written as MessagePack write
       )
     },
   )
-  fc.assert(property, { seed: 44, numRuns: 300 })
+  await fc.assert(property, { seed: 44, numRuns: 300 })
 })
 
-test('numbers and bigints keep their types, and other readers get equal numbers', () => {
+test('numbers and bigints keep their types, and other readers get equal numbers', async () => {
   const property = fc.property(value, (given) => {
     const bytes = encodeExactMsgpack(given)
     assert.deepEqual(decoded(bytes), given)
     const plain = decodeMsgpack(bytes)
     assert.deepEqual(plain.ok && encodeMsgpack(plain.value), encodeMsgpack(given))
   })
-  fc.assert(property, { seed: 43, numRuns: 500 })
+  await fc.assert(property, { seed: 43, numRuns: 500 })
 })
 
 test('other languages get small bigints as plain integers', () => {

@@ -11,7 +11,7 @@ import {
   writeMessagePartHeader,
   writeStreamHeader,
 } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { withoutRequestNote } from '../src/packets/frame.ts'
 
 type Call = readonly [name: string, ...values: unknown[]]
@@ -94,8 +94,8 @@ const frames: fc.Arbitrary<{ bytes: Uint8Array; call: Call }> = fc.oneof(
   u32.map((l) => ({ bytes: encodeFrame.maxStreams(l), call: ['maxStreams', l] as Call })),
 )
 
-test('every sequence of frames is read as it was written', () => {
-  fc.assert(
+test('every sequence of frames is read as it was written', async () => {
+  await fc.assert(
     fc.property(fc.array(frames, { maxLength: 12 }), (list) => {
       const { sink, calls } = recorder()
       assert.equal(readFrames(concatBytes(...list.map((frame) => frame.bytes)), sink), undefined)
@@ -107,8 +107,8 @@ test('every sequence of frames is read as it was written', () => {
   )
 })
 
-test('a frame cut short anywhere is refused as truncated, never misread', () => {
-  fc.assert(
+test('a frame cut short anywhere is refused as truncated, never misread', async () => {
+  await fc.assert(
     fc.property(frames, fc.double({ min: 0, max: 1, noNaN: true }), (frame, cut) => {
       const length = Math.floor(cut * frame.bytes.length)
       fc.pre(length > 0 && length < frame.bytes.length)
@@ -120,8 +120,8 @@ test('a frame cut short anywhere is refused as truncated, never misread', () => 
   )
 })
 
-test('arbitrary bytes give frames or a fault, never a throw', () => {
-  fc.assert(
+test('arbitrary bytes give frames or a fault, never a throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (input) => {
       const fault = readFrames(input, recorder().sink)
       assert.ok(fault === undefined || fault.startsWith('frame_'))

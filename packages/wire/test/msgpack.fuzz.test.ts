@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { decode, encode } from '@msgpack/msgpack'
 import { equalBytes } from '@myelin/base'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const key = fc.string({ unit: 'grapheme', maxLength: 12 }).filter((name) => name !== '__proto__')
 
@@ -23,8 +23,8 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
   ),
 }))
 
-test('every value survives, and is written as @msgpack/msgpack writes it', () => {
-  fc.assert(
+test('every value survives, and is written as @msgpack/msgpack writes it', async () => {
+  await fc.assert(
     fc.property(value, (sample) => {
       const bytes = encodeMsgpack(sample)
       assert.deepEqual(decodeMsgpack(bytes), { ok: true, value: sample })
@@ -34,9 +34,9 @@ test('every value survives, and is written as @msgpack/msgpack writes it', () =>
   )
 })
 
-test('every 64-bit integer survives', () => {
+test('every 64-bit integer survives', async () => {
   const integer = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n - 1n })
-  fc.assert(
+  await fc.assert(
     fc.property(integer, (sample) => {
       const decoded = decodeMsgpack(encodeMsgpack(sample))
       assert.ok(decoded.ok)
@@ -45,13 +45,13 @@ test('every 64-bit integer survives', () => {
   )
 })
 
-test('any bytes decode to a value or a fault, and never to what the library refuses', () => {
+test('any bytes decode to a value or a fault, and never to what the library refuses', async () => {
   const damaged = fc.tuple(value, fc.nat(), fc.nat(255)).map(([sample, at, byte]) => {
     const bytes = encodeMsgpack(sample)
     bytes[at % bytes.length] = byte
     return bytes
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(damaged, fc.uint8Array({ maxLength: 60 })), (bytes) => {
       const decoded = decodeMsgpack(bytes)
       if (decoded.ok) decode(bytes)
@@ -60,8 +60,8 @@ test('any bytes decode to a value or a fault, and never to what the library refu
   )
 })
 
-test('a value that lost its end is refused', () => {
-  fc.assert(
+test('a value that lost its end is refused', async () => {
+  await fc.assert(
     fc.property(value, fc.nat(), (sample, cut) => {
       const bytes = encodeMsgpack(sample)
       assert.equal(decodeMsgpack(bytes.subarray(0, cut % bytes.length)).ok, false)

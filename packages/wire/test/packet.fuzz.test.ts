@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { concatBytes, equalBytes } from '@myelin/base'
 import { verifies } from '@myelin/testkit'
 import { decodePacketHeader, encodePacket, PacketDecoder, type PacketSink } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 verifies('R133', 'R131')
 
@@ -23,8 +23,8 @@ function* chunksOf(stream: Uint8Array, sizes: readonly number[]): Generator<Uint
   }
 }
 
-test('any chunking of a byte stream gives the same packets', () => {
-  fc.assert(
+test('any chunking of a byte stream gives the same packets', async () => {
+  await fc.assert(
     fc.property(packets, chunkSizes, (sent, sizes) => {
       const stream = concatBytes(...sent.map(({ flags, payload }) => encodePacket(flags, payload)))
       const received: { flags: number; payload: Uint8Array; header: Uint8Array }[] = []
@@ -51,14 +51,14 @@ test('any chunking of a byte stream gives the same packets', () => {
   )
 })
 
-test('any bytes end in packets, in waiting or in a fault, the same for every chunking', () => {
+test('any bytes end in packets, in waiting or in a fault, the same for every chunking', async () => {
   const mostlyValid = fc.oneof(
     fc.uint8Array({ maxLength: 60 }),
     fc.tuple(packets, fc.uint8Array({ maxLength: 20 })).map(([sent, tail]) => {
       return concatBytes(...sent.map(({ flags, payload }) => encodePacket(flags, payload)), tail)
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(mostlyValid, chunkSizes, (stream, sizes) => {
       const outcomes = [[stream], [...chunksOf(stream, sizes)]].map((chunks) => {
         const decoder = new PacketDecoder({ payloadBytesMax: 1000 })
@@ -76,8 +76,8 @@ test('any bytes end in packets, in waiting or in a fault, the same for every chu
   )
 })
 
-test('a header read from any ten bytes is either refused or says what was written', () => {
-  fc.assert(
+test('a header read from any ten bytes is either refused or says what was written', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 12 }), (bytes) => {
       const header = decodePacketHeader(bytes)
       assert.equal(header.ok && header.value.length > 16_777_216, false)

@@ -11,7 +11,7 @@ import {
   varintTruncated,
   writeVarint,
 } from '@myelin/wire'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 function hex(text: string): Uint8Array {
   const bytes = hexDecode(text)
@@ -82,8 +82,8 @@ test('numbers outside the range and targets too small are misuse', () => {
   assert.throws(() => writeVarint(target, 3, 0), { code: 'WIRE_TARGET_TOO_SMALL' })
 })
 
-test('what is written is read back, wherever it stands', () => {
-  fc.assert(
+test('what is written is read back, wherever it stands', async () => {
+  await fc.assert(
     fc.property(fc.maxSafeNat(), fc.integer({ min: 0, max: 5 }), (value, offset) => {
       const target = new Uint8Array(16)
       const end = writeVarint(target, offset, value)

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { runInThisContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse } from 'smol-toml'
 import { codingClients } from '../../src/feature/connect/clients/index.ts'
 import type { FileEdit, MyelinCommand } from '../../src/feature/connect/coding-client.ts'
@@ -61,8 +61,8 @@ for (const [name, { texts, comment, read }] of Object.entries(formats)) {
 
   test(`connecting twice and undoing gives back the same bytes of ${name}`, {
     tags: ['slow'],
-  }, () => {
-    fc.assert(
+  }, async () => {
+    await fc.assert(
       fc.property(texts, paths, (original, path) => {
         const [edit, moved] = pairAt(path)
         const once = edit.add(original, true)
@@ -80,9 +80,9 @@ for (const [name, { texts, comment, read }] of Object.entries(formats)) {
     )
   })
 
-  test(`undoing keeps what was added to ${name} in between`, { tags: ['slow'] }, () => {
+  test(`undoing keeps what was added to ${name} in between`, { tags: ['slow'] }, async () => {
     const changed = (text: string) => text.replace(/^\ufeff?/, (mark) => mark + comment)
-    fc.assert(
+    await fc.assert(
       fc.property(texts, paths, (original, path) => {
         const [edit, moved] = pairAt(path)
         const undone = restoredText(moved, changed(edit.add(original, true)), original) ?? ''

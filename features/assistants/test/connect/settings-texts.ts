@@ -1,6 +1,6 @@
 // Files of settings as people and programs write them, for property tests.
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 type Shape = string | readonly Shape[] | { readonly members: readonly (readonly [string, Shape])[] }
 

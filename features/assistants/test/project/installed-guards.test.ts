@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileS
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { folderOf } from '@myelin/fixtures/assistants/assistants-scene'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hasGuard, withGuard, withoutGuard } from '../../src/feature/guard/hook-text.ts'
 import {
   installedGuards,
@@ -18,7 +18,7 @@ function placeIn(root: string, name: string, hooksFolder = join(root, name, '.gi
   return place
 }
 
-test('a shell hook takes the guard once, and gets every byte back', () => {
+test('a shell hook takes the guard once, and gets every byte back', async () => {
   const head = fc.constantFrom('', '#!/bin/sh\n', '#!/usr/bin/env bash\n', '#!/bin/sh -e\n')
   const rest = fc.string({ unit: fc.constantFrom('a', '$&', '\r', '\n', '\xff', ' ') })
   const property = fc.property(head, rest, (first, text) => {
@@ -26,7 +26,7 @@ test('a shell hook takes the guard once, and gets every byte back', () => {
     assert.ok(hasGuard(guarded) && guarded.startsWith(first))
     assert.deepEqual([withGuard(guarded), withoutGuard(guarded)], [guarded, first + text])
   })
-  fc.assert(property, { seed: 7 })
+  await fc.assert(property, { seed: 7 })
   assert.equal(withGuard('#!/usr/bin/env python3\n'), undefined)
 })
 

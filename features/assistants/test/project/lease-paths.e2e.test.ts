@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { openAgent } from '@myelin/fixtures/assistants/assistants-scene'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { openRepositories, takes } from './repositories.ts'
 
 const files = [
@@ -70,35 +70,30 @@ test('no two exclusive leases cover one file, however the paths are spelled', {
     twist: fc.constantFrom(...twists),
   })
   let granted = 0
-  const property = fc.asyncProperty(
-    fc.array(wish, { minLength: 3, maxLength: 5 }),
-    async (wishes) => {
-      const holders = new Map<string, number>()
-      try {
-        for (const { who, meant, start, twist } of wishes) {
-          const text = twist(start(meant, who), files.includes(meant))
-          const assistant = assistants[who] as (typeof assistants)[number]
-          // A name with a comma is known for one path only while it is spelled as on the disk.
-          const isHeld = await takes(assistant, text).catch((error) => {
-            if (!meant.includes(', ')) throw error
-          })
-          if (!isHeld) continue
-          granted += 1
-          const isMeant = (file: string) =>
-            file === meant ||
-            posix.matchesGlob(file, meant) ||
-            posix.matchesGlob(file, `${meant}/**`)
-          for (const file of files.filter(isMeant)) {
-            assert.equal(holders.get(file) ?? who, who, `${text} covers ${file}`)
-            holders.set(file, who)
-          }
+  const property = fc.property(fc.array(wish, { minLength: 3, maxLength: 5 }), async (wishes) => {
+    const holders = new Map<string, number>()
+    try {
+      for (const { who, meant, start, twist } of wishes) {
+        const text = twist(start(meant, who), files.includes(meant))
+        const assistant = assistants[who] as (typeof assistants)[number]
+        // A name with a comma is known for one path only while it is spelled as on the disk.
+        const isHeld = await takes(assistant, text).catch((error) => {
+          if (!meant.includes(', ')) throw error
+        })
+        if (!isHeld) continue
+        granted += 1
+        const isMeant = (file: string) =>
+          file === meant || posix.matchesGlob(file, meant) || posix.matchesGlob(file, `${meant}/**`)
+        for (const file of files.filter(isMeant)) {
+          assert.equal(holders.get(file) ?? who, who, `${text} covers ${file}`)
+          holders.set(file, who)
         }
-      } finally {
-        const human = await agent.assistants.human()
-        for (const lease of (await human.overview()).leases) await human.endLease(lease)
       }
-    },
-  )
+    } finally {
+      const human = await agent.assistants.human()
+      for (const lease of (await human.overview()).leases) await human.endLease(lease)
+    }
+  })
   await fc.assert(property, { seed: 7, numRuns: 40 })
   assert.ok(granted > 60)
 })

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { posix } from 'node:path'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fileMatcher, patternsOverlap, starPatterns } from '../../src/path-pattern.ts'
 
 const atom = fc.constantFrom('a', 'b', 'c', '*', '?', '[ab]', '[b-c]', '{a,bc}')
@@ -17,17 +17,17 @@ const names = [
 
 test('patterns that match one name overlap, also in the terms of version 0.1', {
   tags: ['slow'],
-}, () => {
+}, async () => {
   const property = fc.property(name, name, (one, other) => {
     const common = names.some((x) => posix.matchesGlob(x, one) && posix.matchesGlob(x, other))
     if (!common) return
     assert.ok(patternsOverlap(one, other.toUpperCase()) && patternsOverlap(other, one))
     assert.ok(starPatterns(one).some((pattern) => patternsOverlap(pattern, other)))
   })
-  fc.assert(property, { seed: 7, numRuns: 200 })
+  await fc.assert(property, { seed: 7, numRuns: 200 })
 })
 
-test('a pattern covers a file if and only if it matches the file or one of its folders', () => {
+test('a pattern covers a file if and only if it matches the file or one of its folders', async () => {
   const parts = fc.array(fc.oneof(name, fc.constant('**')), { maxLength: 2 })
   const path = fc.array(fc.constantFrom(...names.slice(0, 12)), { minLength: 3, maxLength: 4 })
   const property = fc.property(parts, name, path, (first, last, file) => {
@@ -35,7 +35,7 @@ test('a pattern covers a file if and only if it matches the file or one of its f
     const expected = file.some((_, i) => posix.matchesGlob(file.slice(0, i + 1).join('/'), pattern))
     assert.equal(fileMatcher(pattern)(file.join('/')), expected)
   })
-  fc.assert(property, { seed: 7, numRuns: 150 })
+  await fc.assert(property, { seed: 7, numRuns: 150 })
 })
 
 test('wildcards do not make patterns overlap that have no file in common', () => {

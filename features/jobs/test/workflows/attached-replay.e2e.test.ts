@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { attachAgent, Refusal } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { runTrial, trials } from './replay-trial.ts'
 
 test('both kinds of worker take the branches that the journal records', {
@@ -16,7 +16,7 @@ test('both kinds of worker take the branches that the journal records', {
   await using program = await attachAgent({ home: join(folder, 'solo'), logger: silentLogger })
   program.jobs.work('leaf', ({ input }) => input && Promise.reject(new Refusal('no')))
   await fc.assert(
-    fc.asyncProperty(trials, (trial) => runTrial([program.jobs, agent.jobs], trial)),
+    fc.property(trials, (trial) => runTrial([program.jobs, agent.jobs], trial)),
     { numRuns: 100, endOnFailure: true },
   )
 })

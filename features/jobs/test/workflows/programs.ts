@@ -2,7 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises'
 import type { RunningJob } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export type Program =
   | { kind: 'step'; failures: number; ms: number; hasParts: boolean }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import type { CommonAgent, RunningJob } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { keptCallsMin } from '../../src/limits.ts'
 import { range } from './cases.ts'
 import { type Program, programs, runProgram } from './programs.ts'

@@ -3,7 +3,7 @@
 import { test } from 'node:test'
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { Refusal } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { runTrial, trials } from './replay-trial.ts'
 
 test('each run takes the branches that its journal records, and no stored step runs twice', async (t) => {
@@ -11,7 +11,7 @@ test('each run takes the branches that its journal records, and no stored step r
   agent.jobs.work('leaf', ({ input }) => input && Promise.reject(new Refusal('no')))
   const numRuns = 60
   await fc.assert(
-    fc.asyncProperty(trials, (trial) => runTrial([agent.jobs], trial)),
+    fc.property(trials, (trial) => runTrial([agent.jobs], trial)),
     { numRuns, endOnFailure: true },
   )
 })

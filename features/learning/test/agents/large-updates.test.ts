@@ -19,7 +19,7 @@ import {
   runModelWorker,
 } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ArrivingFile, hashOf } from '../../src/own-model/transfer/arriving-file.ts'
 import { areCopies, copiesOf, foundIn } from '../../src/own-model/transfer/copies.ts'
 import { FileStream, type SessionStream } from '../../src/own-model/transfer/file-stream.ts'
@@ -165,7 +165,7 @@ test('a file arrives whole, wherever its streams are cut and whatever it repeats
   const fills = fc.array(fc.tuple(fc.nat(2), fc.nat(2)), { minLength: 1, maxLength: 6 })
   const cuts = fc.array(fc.nat(3_000), { maxLength: 5 })
   await using disk = new UnnamedFiles()
-  const property = fc.asyncProperty(fills, cuts, fc.boolean(), async (fills, cuts, isOnDisk) => {
+  const property = fc.property(fills, cuts, fc.boolean(), async (fills, cuts, isOnDisk) => {
     const shapes = Object.fromEntries(fills.map((_, at) => [`t${at}`, [300]]))
     const fileOf = (side: number) =>
       modelToFile(modelOfShapes(shapes, (at) => fills[Math.floor(at / 300)]![side]! + (at % 300)))

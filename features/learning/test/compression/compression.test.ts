@@ -9,7 +9,7 @@ import {
   readChange,
   SeededRandom,
 } from '@myelin/learning'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const shape = [40, 20, 10]
 const length = parameterCount(shape)
@@ -100,10 +100,10 @@ test('an update that did not count changes nothing about the next one', () => {
   )
 })
 
-test('no bytes make the reader throw, and what it accepts is finite and of the right length', () => {
+test('no bytes make the reader throw, and what it accepts is finite and of the right length', async () => {
   const cases = compressions.map((name) => ({ name, bytes: compressChange(name, change, shape) }))
   const edit = fc.tuple(fc.nat(), fc.integer({ min: 0, max: 255 }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...cases), fc.array(edit), fc.nat(3), (one, edits, cut) => {
       const bytes = one.bytes.slice(0, one.bytes.length - cut)
       for (const [at, value] of edits) bytes[at % bytes.length] = value

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { hexEncode, utf8Encode } from '@myelin/base'
 import { Prio3SumVec, type ReportFault, type SumVecReport } from '@myelin/learning'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const count = (length: number) => Uint8Array.from({ length }, (_, at) => at)
 const digest = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex')
@@ -105,12 +105,12 @@ function outcome(
   return combined.ok ? 'counted' : combined.fault
 }
 
-test('a client cannot send other numbers than those that it has proved to be in range', () => {
+test('a client cannot send other numbers than those that it has proved to be in range', async () => {
   const sums = new Prio3SumVec(small)
   const report = reportOf(sums, numbers)
   const [share] = report.inputShares
   assert.equal(outcome(sums, report, share!), 'counted')
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(share!.length - 33), fc.integer({ min: 1, max: 255 }), (at, change) => {
       const changed = share!.slice()
       changed[at]! ^= change

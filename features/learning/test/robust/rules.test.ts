@@ -15,7 +15,7 @@ import {
   testDigits,
 } from '@myelin/learning'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 const floats = (...values: number[]) => Float32Array.from(values)
 
@@ -36,12 +36,12 @@ test('each rule gives the value that its definition gives', () => {
     assert.ok(Math.abs(value - 1) < 1e-6)
 })
 
-test('whatever a third of the updates says, the result stays near the others', () => {
+test('whatever a third of the updates says, the result stays near the others', async () => {
   const wild = fc.array(fc.float({ noNaN: true, min: -1e6, max: 1e6 }), {
     minLength: 2,
     maxLength: 2,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(wild, { maxLength: 3 }), fc.constantFrom(...robustRules), (lies, rule) => {
       const honest = Array.from({ length: 7 }, (_, at) => floats(1 + at / 100, -1 - at / 100))
       const combined = combineRobustly(rule, [...lies.map((lie) => floats(...lie)), ...honest])

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Cohort, randomVectors, sumOf, termsOf } from '@myelin/fixtures/learning/cohort'
 import { verifies } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 test('the server gets exactly the sum of the members that are present, whoever drops out', {
   tags: ['slow'],
@@ -10,7 +10,7 @@ test('the server gets exactly the sum of the members that are present, whoever d
   verifies('R242')
   const step = fc.integer({ min: 0, max: 4 })
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 3, max: 10 }),
       fc.array(step, { maxLength: 3 }),
       async (count, steps) => {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { createCipheriv } from 'node:crypto'
 import { test } from 'node:test'
 import { SeededRandom } from '@myelin/testkit'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { atOnce } from '../../src/secure-aggregation/long-work.ts'
 import { addTerms, bytesOfWords, wordsOf } from '../../src/secure-aggregation/masks.ts'
 import { combineShares, multiply, splitSecret } from '../../src/secure-aggregation/shamir.ts'
@@ -22,9 +22,9 @@ test('products in the field are those of FIPS 197', () => {
     assert.equal(multiply(0x57, factor), product)
 })
 
-test('any shares up to the threshold restore a secret, and fewer do not', () => {
+test('any shares up to the threshold restore a secret, and fewer do not', async () => {
   const random = new SeededRandom('shamir')
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.integer({ min: 2, max: 12 }),
       fc.integer({ min: 0, max: 8 }),

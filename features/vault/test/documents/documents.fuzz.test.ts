@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Vault } from '@myelin/vault'
 import { openDocument, type VaultDocument } from '@myelin/vault/documents'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { meet } from '../copies.ts'
 import { editors, storedText, textOf, write } from './editors.ts'
 
@@ -11,7 +11,7 @@ const step = fc.record({ kind: fc.constantFrom(...kinds), who: fc.nat(2), at: fc
 
 test('with absences, snapshots and cleaning, every copy has just the undeleted edits', async () => {
   const steps = fc.array(step, { minLength: 30, maxLength: 50 })
-  const property = fc.asyncProperty(steps, async (steps) => {
+  const property = fc.property(steps, async (steps) => {
     const { alice, bob, carol, sync, clean } = await editors()
     const vaults = [alice, bob, carol]
     const errors: unknown[] = []

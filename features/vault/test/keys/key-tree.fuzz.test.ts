@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { runOf } from '../../src/keys/key-run.ts'
 import { KeyTree } from '../../src/keys/key-tree.ts'
 
@@ -30,8 +30,8 @@ function stored() {
   return { pages, apply, tree: () => tree }
 }
 
-test('a range of the tree has the keys that a sorted list has', () => {
-  fc.assert(
+test('a range of the tree has the keys that a sorted list has', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(changes, range), { maxLength: 12, size: 'max' }), (steps) => {
       const { apply, tree } = stored()
       const model = new Map<string, boolean>()

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
 import { DataKeys, type Vault } from '@myelin/vault'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Copies, pull } from '../copies.ts'
 import { Reader } from './readers.ts'
 
@@ -71,7 +71,7 @@ async function play(steps: Steps, begin: (vaults: readonly Vault[]) => void = ()
 
 test('each change has what get gave right after it', { tags: ['slow'] }, async () => {
   await fc.assert(
-    fc.asyncProperty(stepsOf([...writes, ...others]), async (steps) => {
+    fc.property(stepsOf([...writes, ...others]), async (steps) => {
       const seen = new Map<Vault, Map<string, unknown>>()
       const members = await play(steps, (vaults) => {
         for (const vault of vaults) {
@@ -102,7 +102,7 @@ test('readers end on the entries, whatever stops counting or is cleaned', {
   tags: ['slow'],
 }, async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       stepsOf([...writes, ...writes, ...others, ...others, ...troubles]),
       async (steps) => {
         for (const { vault, quick, slow } of await play(steps))
@@ -126,7 +126,7 @@ test('corrected entries are those that all batches give when merged anew', {
   const entriesOf = (vault: Vault) =>
     vault.keys().map((key) => [key, vault.get(key), vault.updates(key)])
   await fc.assert(
-    fc.asyncProperty(stepsOf(kinds), async (steps) => {
+    fc.property(stepsOf(kinds), async (steps) => {
       for (const { vault } of await play(steps)) {
         const corrected = entriesOf(vault)
         vault.mergeAgain()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type DagMessage,
   decodeDagMessage,
@@ -54,9 +54,9 @@ test('all messages and records survive the wire and the disk', () => {
     assert.deepEqual(decodeDagRecord(encodeDagMessage(record)), { ok: true, value: record })
 })
 
-test('bytes of others are refused without a throw', () => {
+test('bytes of others are refused without a throw', async () => {
   const samples = conversation().messages.slice(-200).map(encodeDagMessage)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...samples),
       fc.nat(),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   decodePbftMessage,
   decodePbftRecord,
@@ -47,9 +47,9 @@ test('all messages and records survive the wire and the disk', () => {
     assert.deepEqual(decodePbftRecord(encodePbftRecord(record)), { ok: true, value: record })
 })
 
-test('bytes of others are refused without a throw', () => {
+test('bytes of others are refused without a throw', async () => {
   const samples = conversation().messages.map(encodePbftMessage)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...samples),
       fc.nat(),

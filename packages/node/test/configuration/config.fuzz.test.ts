@@ -8,7 +8,7 @@ import {
   parseYaml,
   settingRows,
 } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { anyCharacter } from '../../../../lab/fuzz/any-character.ts'
 
 const paths = settingRows().map((row) => row.path)
@@ -22,8 +22,8 @@ const anything = fc.anything({
   maxDepth: 3,
 })
 
-test('whatever the sources hold, a load ends in a configuration or in one-line faults', () => {
-  fc.assert(
+test('whatever the sources hold, a load ends in a configuration or in one-line faults', async () => {
+  await fc.assert(
     fc.property(
       anything,
       fc.dictionary(fc.constantFrom(...paths), fc.string()),
@@ -72,8 +72,8 @@ const texts = fc.oneof(
     .map((parts) => parts.join('')),
 )
 
-test('no text makes a reader throw', { tags: ['slow'] }, () => {
-  fc.assert(
+test('no text makes a reader throw', { tags: ['slow'] }, async () => {
+  await fc.assert(
     fc.property(texts, (text) => {
       for (const parse of [parseToml, parseYaml, parseJson]) {
         const result = parse(text)
@@ -84,8 +84,8 @@ test('no text makes a reader throw', { tags: ['slow'] }, () => {
   )
 })
 
-test('JSON without repeated keys reads as JSON.parse does', () => {
-  fc.assert(
+test('JSON without repeated keys reads as JSON.parse does', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
       const result = parseJson(JSON.stringify(value))
       assert.ok(result.ok)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   parseControlResponse,
   parseControlRequest as parseWith,
@@ -14,13 +14,13 @@ const parseControlRequest = (line: Uint8Array) => parseWith(line, methods)
 
 const asLine = (value: unknown) => new TextEncoder().encode(JSON.stringify(value) ?? '')
 
-test('no line makes the parsers throw', () => {
+test('no line makes the parsers throw', async () => {
   const request = fc.record(
     { id: fc.oneof(fc.nat(), fc.anything()), method: method(), params: params() },
     { requiredKeys: [] },
   )
   const line = fc.oneof(fc.uint8Array(), fc.json().map(asText), request.map(asLine))
-  fc.assert(
+  await fc.assert(
     fc.property(line, (bytes) => {
       const parsed = parseControlRequest(bytes)
       if (!parsed.ok) assert.equal(typeof parsed.fault.problem, 'string')
@@ -29,8 +29,8 @@ test('no line makes the parsers throw', () => {
   )
 })
 
-test('what is accepted has a known method and only parameters of it', () => {
-  fc.assert(
+test('what is accepted has a known method and only parameters of it', async () => {
+  await fc.assert(
     fc.property(fc.record({ id: fc.nat(), method: method(), params: params() }), (request) => {
       const parsed = parseControlRequest(asLine(request))
       if (!parsed.ok) return

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { SessionStream } from '@myelin/node'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { openPair } from './request-world.ts'
 
 type Pair = Awaited<ReturnType<typeof openPair>>
@@ -118,7 +118,7 @@ async function check({ caller, worker }: Pair, plan: Plan): Promise<void> {
 
 export function checkPlans(pair: Pair, numRuns: number): Promise<void> {
   return fc.assert(
-    fc.asyncProperty(plans, (plan) => check(pair, plan)),
+    fc.property(plans, (plan) => check(pair, plan)),
     { numRuns },
   )
 }

@@ -2,19 +2,19 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromFixedPoint, toFixedPoint } from '../../../src/secure-aggregation/fixed-point.ts'
 import { atOnce } from '../../../src/secure-aggregation/long-work.ts'
 import { addTerms } from '../../../src/secure-aggregation/masks.ts'
 import { readUnion, unionLength, writeUnion } from '../../../src/tables/survey/label-union.ts'
 import { RowStore } from '../../../src/tables/training/row-store.ts'
 
-test('numbers of several words add up as the numbers do, also under a mask', () => {
+test('numbers of several words add up as the numbers do, also under a mask', async () => {
   const numbers = fc.array(
     fc.integer().map((whole) => whole / 64),
     { minLength: 1, maxLength: 9 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, fc.constantFrom(2, 4, 16), fc.nat(), (values, width, seed) => {
       const mask = Uint32Array.from({ length: width }, (_, at) => Math.imul(seed, 2654435761 + at))
       const sum = mask.slice()
@@ -31,12 +31,12 @@ test('numbers of several words add up as the numbers do, also under a mask', () 
     assert.equal(fromFixedPoint(toFixedPoint([value], 16), 16)[0], value)
 })
 
-test('the sum of the lookup tables of sites gives all labels with their counts', () => {
+test('the sum of the lookup tables of sites gives all labels with their counts', async () => {
   const label = fc
     .string({ unit: 'binary', maxLength: 6 })
     .filter((text) => !text.startsWith('\ufeff'))
   const site = fc.array(fc.tuple(label, fc.integer({ min: 1, max: 1e9 })), { maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(site, { maxLength: 4 }), (sites) => {
       const size = { cells: 48, bytes: 31, salt: 0 }
       const sum = new Float64Array(unionLength(size))
@@ -60,9 +60,9 @@ test('a lookup table that is too full or spoilt gives no labels', () => {
   assert.equal(readUnion(spoilt, size), undefined)
 })
 
-test('each part gives back its rows in order, from memory or from the file', () => {
+test('each part gives back its rows in order, from memory or from the file', async () => {
   const parts = fc.array(fc.nat(3), { maxLength: 1500, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(parts, fc.constantFrom(7, 700, 2000), (partOf, bufferRows) => {
       using store = new RowStore(2, 4, bufferRows)
       for (const [row, part] of partOf.entries()) store.add(part, Float32Array.of(row, -row))

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import type { Output } from '@myelin/command'
 import { tableFolder } from '@myelin/fixtures/tables/saved-table'
 import { sheetOf, workbookOf } from '@myelin/fixtures/tables/workbook'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import Papa from 'papaparse'
 import { printPredictions } from '../../../src/feature/predict/prediction-output.ts'
@@ -71,7 +71,7 @@ async function printed(path: string, isJson: boolean): Promise<Record<string, un
 
 for (const [format, encode] of Object.entries(formats))
   test(`unused columns of ${format} survive in CSV and JSON`, { tags: ['slow'] }, async () => {
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(fc.tuple(awkward, awkward), { minLength: 1 }),
       async (pairs) => {
         const path = save(
