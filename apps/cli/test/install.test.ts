@@ -17,6 +17,14 @@ import { withBundled } from '../src/sbom/bundled.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 
+test('users get exactly the tested MessagePack, because a patch of it refuses ordinary keys', () => {
+  const versionIn = (folder: string) =>
+    JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')).dependencies[
+      '@msgpack/msgpack'
+    ]
+  assert.equal(versionIn('.'), versionIn('packages/wire'))
+})
+
 test('the optional parts have every optional package from its tested version on, and no other', () => {
   const peers = globSync(join(root, '{packages,features,integrations}/*/package.json')).flatMap(
     (path) => Object.entries(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}),

@@ -103,7 +103,7 @@ test('each malformed input has its own fault', () => {
 })
 
 test('keys that only resemble __proto__ are keys like others', () => {
-  for (const key of ['x__proto__', '__proto__x', 'constructor', 'toString', '']) {
+  for (const key of ['x__proto__', '__proto__x', 'constructor', 'prototype', 'toString', '']) {
     const decoded = decodeMsgpack(encodeMsgpack({ [key]: 1 }))
     assert.ok(decoded.ok)
     assert.deepEqual(Object.entries(decoded.value as object), [[key, 1]])
