@@ -101,7 +101,7 @@ class Life:
         return self._link is not None
 
     async def start(self) -> None:
-        self._leave_dead_loop()
+        self.leave_dead_loop()
         # A start that is in progress serves this caller too, unless it fails.
         while busy := _pending(self._opening) or _pending(self._closing):
             await asyncio.wait({busy})
@@ -259,7 +259,7 @@ class Life:
                 await asyncio.sleep(_RETRY_SECONDS)
 
     async def close(self) -> None:
-        self._leave_dead_loop()
+        self.leave_dead_loop()
         try:
             if self._link is not None and self._link.pieces is not None:
                 await self._link.pieces.linger()
@@ -296,7 +296,7 @@ class Life:
             if link is not None:
                 link.abort()
 
-    def _leave_dead_loop(self) -> None:
+    def leave_dead_loop(self) -> None:
         """Gives up what an earlier ``asyncio.run`` has left open. Raises if another loop still has it."""
         link = self._link
         if link is not None and link.loop.is_closed():

@@ -173,6 +173,7 @@ class Agent:
                 if self.jobs._here() or has_running_handlers(self.link):
                     await drain_handlers(self.link, seconds if awaits_handlers else 0, caller)
 
+        self._life.leave_dead_loop()
         await asyncio.gather(handlers(thread or asyncio.current_task()), self.jobs.drain(seconds))
 
     async def _end(self) -> None:
