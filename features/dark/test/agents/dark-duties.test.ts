@@ -8,7 +8,14 @@ import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { darkDomains } from '@myelin/dark/feature'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
-import { confirmRestore, createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  createAgentForTask,
+  localControl,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 
 const slow = { tags: ['slow'] }
 const office = { name: 'office', isPrivate: true }
@@ -54,7 +61,7 @@ test('one process carries a domain, and an end deletes all', slow, async (t) => 
   const home = folderOf(t)
   await using agent = await createAgent({ home })
   await agent.network.dark.open(office)
-  await using second = await createAgent({ home })
+  await using second = await createAgentForTask({ home })
   await assert.rejects(second.network.dark.open(office), { code: 'NODE_FEATURE' })
   await assert.rejects(second.features.end(darkDomains), { code: 'NODE_FEATURE' })
   await agent.features.end(darkDomains)
