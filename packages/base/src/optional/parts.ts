@@ -53,7 +53,7 @@ export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, st
   mqtt: { mqtt: '^5.18.1' },
   nats: { '@nats-io/transport-node': '^3.5.0' },
   parquet: { hyparquet: '^1.35.6' },
-  quic: { '@chainsafe/libp2p-quic': '^2.1.6' },
+  quic: { '@chainsafe/libp2p-quic': '^2.1.1' },
   redis: { '@redis/client': '^6.4.0' },
   // The verification key of the scores holds for one version.
   scores: { o1js: '3.1.0' },
