@@ -36,7 +36,7 @@ export const versions = {
     ruff: '0.17.9',
     safetensors: '0.8.0',
     'spdx-tools': '0.8.5',
-    tenseal: '0.3.17',
+    tenseal: '0.3.18',
     tensorboard: '2.22.0',
     transformers: '5.27.1',
     uvicorn: '0.49.0',

@@ -15,21 +15,23 @@ import tenseal.sealapi as seal
 import zstandard
 
 PARAMETERS = {"linear": (8192, 3), "square": (16384, 5)}
+HEADER = bytes.fromhex("5ea1100401000000")
+OWN_HEADER = bytes.fromhex("5ea1100403000000")
 
 
 def save(thing: Any) -> bytes:
-    """TenSEAL writes only to files, and always compresses."""
+    """TenSEAL writes only to files, always compresses, and names version 4.3 in each header."""
     with tempfile.NamedTemporaryFile() as file:
         thing.save(file.name)
         packed = file.read()
     body: bytes = zstandard.ZstdDecompressor().decompressobj().decompress(packed[16:])
-    return packed[:5] + bytes(3) + struct.pack("<Q", 16 + len(body)) + body
+    return HEADER + struct.pack("<Q", 16 + len(body)) + body.replace(OWN_HEADER, HEADER)
 
 
 def load(context: Any, saved: bytes) -> Any:
     cipher = seal.Ciphertext()
     with tempfile.NamedTemporaryFile() as file:
-        file.write(saved)
+        file.write(saved.replace(HEADER, OWN_HEADER))
         file.flush()
         cipher.load(context, file.name)
     return cipher
