@@ -21,7 +21,10 @@ test('a TPM opens our credential, and tpm2_checkquote accepts its quote', {
 }, async () => {
   verifies('R203')
   const tpm = await certifiedTpm()
-  const source = await machineAttester(tpm)({ kind: 'tpm', registers: [7, 0] })
+  const source = await machineAttester({ tcti: tpm.tcti, chainFile: tpm.chainFile })({
+    kind: 'tpm',
+    registers: [7, 0],
+  })
   await using stack = new AsyncDisposableStack()
   stack.defer(async () => source[Symbol.asyncDispose]?.())
   const { endorsement, activate } = source.tpm ?? assert.fail()

@@ -109,7 +109,8 @@ test('only a restricted key in a TPM that the token trusts counts', withTpm, asy
   const policy = { kind: 'tpm', measurements: [freshTpm] } as const
   const token = await ca.token({ ...policy, roots: [good.root] })
   const demand = { kind: 'tpm', registers: [0, 2, 4, 7] } as const
-  const [own, foreign] = [await machineAttester(good)(demand), await machineAttester(other)(demand)]
+  const attesterOf = ({ tcti, chainFile }: typeof good) => machineAttester({ tcti, chainFile })
+  const [own, foreign] = [await attesterOf(good)(demand), await attesterOf(other)(demand)]
   await using stack = new AsyncDisposableStack()
   for (const source of [own, foreign]) stack.defer(async () => source[Symbol.asyncDispose]?.())
   const [{ endorsement, activate }, stranger] = [own.tpm, foreign.tpm].map(
@@ -135,10 +136,10 @@ test('only a restricted key in a TPM that the token trusts counts', withTpm, asy
   await refused(as({}, {}, foreign), /evidence_signature/)
   await enrolled(token, as({}))
   const noEndorsement = await ca.token({ ...policy, roots: [other.root] })
-  await assert.rejects(enrolled(noEndorsement, machineAttester(other)), /evidence_chain/)
+  await assert.rejects(enrolled(noEndorsement, attesterOf(other)), /evidence_chain/)
   const pinned = await ca.token({ ...policy, keys: [stranger.endorsement.endorsementKey] })
   await assert.rejects(enrolled(pinned, as({})), /evidence_key/)
-  await enrolled(pinned, machineAttester(other))
+  await enrolled(pinned, attesterOf(other))
 })
 
 type Tpm = NonNullable<Awaited<ReturnType<Attester>>['tpm']>

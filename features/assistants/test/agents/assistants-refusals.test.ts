@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import { folderOf, type Laptop, openLaptop } from '@myelin/fixtures/assistants/assistants-scene'
-import { localControl, restoreFolder, saveFolder } from '@myelin/node'
+import { createAgentForTask, localControl, restoreFolder, saveFolder } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
@@ -83,7 +83,10 @@ test('after a restore, an accepted owner is asked about anew', slow, async (t) =
   const { laptop, server, owner } = await openPartners(t, { home: folder })
   await reaches(laptop, (await laptop.coder.send(draft)).id, 'stored')
   await eventually(async () => (await server.coder.inbox()).unread === 1)
-  await assert.rejects(openLaptop(t, { home: folder }), /another process has the assistants/)
+  {
+    await using command = await createAgentForTask({ home: folder })
+    await assert.rejects(command.assistants.human(), /another process has the assistants/)
+  }
   await saveFolder({ folder, target: from })
   await restoreFolder({ from, folder: again })
   const { agent, coder, human } = await openLaptop(t, { name: 'server', home: again })

@@ -10,7 +10,7 @@ import { decodeBudget, encodeBudget, encodeOwner, type Vertex } from '@myelin/co
 import { homesOf } from '@myelin/fixtures/agents/home-scene'
 import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import { AgentKeys } from '@myelin/identity'
-import { createAgent, localControl, type NodeAgent } from '@myelin/node'
+import { createAgentForTask, localControl, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import { DagSigner } from '../../../../packages/consensus/src/dag/signer.ts'
 import { memberKeys, registerName, verifyClaim } from '../../src/claim-proof.ts'
@@ -37,7 +37,7 @@ test('a restored member stays out of its register, and is in its successor', slo
   assert.deepEqual(await troubles(at('ann')), ['restored warning'])
   utimesSync(join(home('ben'), 'claims.lock'), 0, 0)
   {
-    await using second = await createAgent({ home: home('ben'), logger: silentLogger })
+    await using second = await createAgentForTask({ home: home('ben'), logger: silentLogger })
     await assert.rejects(second.claims.take('other'), /another process/)
   }
   await at('ben').claims.handOver(ids)

@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import {
   confirmRestore,
-  createAgent,
+  createAgentForTask,
   localControl,
   type NodeAgent,
   restoreFolder,
@@ -145,7 +145,7 @@ test(
     const alice = await homes.start()
     await alice.vault.create('first')
     {
-      await using program = await createAgent({ name: 'alice', home: homes.home })
+      await using program = await createAgentForTask({ name: 'alice', home: homes.home })
       await program.vault.list()
       const opened = await Promise.allSettled([alice, program].map(({ vault }) => vault.open('v')))
       assert.equal(opened.filter(({ status }) => status === 'fulfilled').length, 1)

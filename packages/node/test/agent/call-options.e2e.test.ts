@@ -93,7 +93,10 @@ async function receivers(stack: AsyncDisposableStack): Promise<Record<string, un
     'myelin/node/jobs:createTestJob()': (await inside('jobs', 'test-job')).createTestJob(),
     'myelin/inference:openEncrypted()': await methodsOf('inference', 'client', 'ModelClient'),
     'myelin/keystore/tpm:tpmKeys()': await methodsOf('keystore', 'tpm/tpm-keys', 'Tpm'),
-    'myelin/browser:createAgent()': { join: joinFromPage.bind(undefined, {}) },
+    'myelin/browser:createAgent()': {
+      join: joinFromPage.bind(undefined, {}),
+      close: (await methodsOf('browser', 'browser-agent', 'BrowserAgent')).close,
+    },
     'myelin/tables:tableOfRows()': (await inside('tables', 'table-of-rows')).tableOfRows('rows', [
       { a: 1 },
     ]),

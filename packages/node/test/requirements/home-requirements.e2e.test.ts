@@ -20,6 +20,7 @@ import {
   type CreateAgentOptions,
   createAgent,
   createAgentForOneCall,
+  createAgentForTask,
   loadConfiguration,
 } from '../../src/index.ts'
 import { HomeRequirements, homeSources } from '../../src/requirements/index.ts'
@@ -221,7 +222,7 @@ test('an agent waits for the audit log of a slow command, and not for that of an
   await using command = await createAgentForOneCall({ home: ofCommand, logger: silentLogger })
   await using _running = await createAgent({ home: ofAgent, logger: silentLogger })
   const starting = createAgent({ home: ofCommand, logger: silentLogger })
-  const refused = createAgent({ home: ofAgent, logger: silentLogger })
+  const refused = createAgentForTask({ home: ofAgent, logger: silentLogger })
   await assert.rejects(refused, { code: 'NODE_AUDIT', message: /another process/ })
   await Promise.race([starting, sleep(2000)])
   await command.close()
