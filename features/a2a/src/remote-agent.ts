@@ -162,12 +162,17 @@ export class RemoteAgent {
     }
   }
 
-  /** Sends a text and waits for the result. Rejects with `GATEWAY_REMOTE` if there is none. */
+  /**
+   * Sends a text and waits for the result. Rejects with `GATEWAY_REMOTE` if there is none. To
+   * continue, pass the last answer as the options.
+   */
   async ask(
     text: string,
-    options: { contextId?: string; taskId?: string; signal?: AbortSignal } = {},
+    options: Partial<RemoteAnswer> & { signal?: AbortSignal } = {},
   ): Promise<RemoteAnswer> {
     checkOptions('RemoteAgent.ask', options, {
+      text: is.text,
+      bytes: is.bytes,
       contextId: is.text,
       taskId: is.text,
       signal: is.signal,
