@@ -5,12 +5,12 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
+import { pinPython } from '../scripts/programs/python.ts'
 import { ownNetwork } from './own-network.ts'
 import { type Tool, toolGroups, tools } from './tools.ts'
 
 const root = join(import.meta.dirname, '..')
-// So that pyenv follows .python-version in temporary folders too.
-process.env.PYENV_DIR = root
+pinPython()
 
 const [name, ...words] = process.argv.slice(2)
 const tool = tools.get(name ?? '')

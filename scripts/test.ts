@@ -1,6 +1,7 @@
 // Runs the checks and the tests side by side. CONTRIBUTING.md describes the tiers.
 
 import { resolve } from 'node:path'
+import { pinPython } from './programs/python.ts'
 import { readCommandLine } from './test/command-line.ts'
 import { type Job, runJobs } from './test/pool.ts'
 import { refusedSkips } from './test/skips.ts'
@@ -10,8 +11,7 @@ import { isEndToEnd } from './test/tiers.ts'
 import { recordTimes } from './test/times.ts'
 
 process.chdir(resolve(import.meta.dirname, '..'))
-// So that pyenv follows .python-version in temporary folders too.
-process.env.PYENV_DIR = process.cwd()
+pinPython()
 const run = readCommandLine()
 const { tier, words, plan, workers, rounds, isWhole, hasChecks } = run
 const tests = new TestRun(plan.batches, run.seed)
