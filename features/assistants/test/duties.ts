@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { joinRemotely, remoteOwner } from '@myelin/assistants/client'
 import { advised, damage, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 import { connectControl } from '@myelin/node/control'
 import { freePort } from '@myelin/testkit'
 
@@ -67,7 +67,7 @@ export const uses: readonly Use[] = [
         command: ['mcp', 'token'],
         prints: /remote/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.assistants.join({ name: 'second', client: 'test' })
         },
         refusal: /assistants.*another process|another process.*assistants/,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Machine, type Use, until } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
 
 const idsOf = (machines: readonly Machine[]) => machines.map(({ id }) => id)
@@ -48,7 +48,7 @@ export const uses: readonly Use[] = [
         command: ['claim', 'list'],
         prints: /first/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.claims.take('second')
         },
         refusal: /another process.*(?:claims|register)|(?:claims|register).*another process/,

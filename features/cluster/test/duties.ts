@@ -11,7 +11,7 @@ import {
   until,
 } from '@myelin/fixtures/duties'
 import { etcdServer, natsServer, type Server } from '@myelin/fixtures/servers/servers'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
 
 const values: Pick<Play, 'work' | 'read'> = {
@@ -25,7 +25,7 @@ const second: Use['duties']['second'] = {
   command: ['cluster', 'get', 'first'],
   prints: /first/,
   program: async ({ ann }) => {
-    await using agent = await createAgent({ home: ann.home })
+    await using agent = await createAgentForTask({ home: ann.home })
     await agent.cluster.put('second', new Uint8Array(1))
   },
   refusal: /another process.*cluster|cluster.*another process/,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { encoded, type Play, type Use } from '@myelin/fixtures/duties'
 import { freeArea, loopback } from '@myelin/fixtures/radios/radio-scene'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 
 const endpointOf = (word: string) => `dtn://far-away/${word}`
 
@@ -22,7 +22,7 @@ const duties: Use['duties'] = {
     command: ['bundle', 'list'],
     prints: /first/,
     program: async ({ ann }) => {
-      await using _agent = await createAgent({ home: ann.home, dtn: { isOn: true } })
+      await using _agent = await createAgentForTask({ home: ann.home, dtn: { isOn: true } })
     },
     refusal: /bundles.*another process|another process.*bundles/,
   },

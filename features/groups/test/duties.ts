@@ -11,7 +11,7 @@ import {
   type Use,
   until,
 } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 import { patientMs } from '@myelin/testkit'
 
 const group = 'team'
@@ -54,7 +54,7 @@ export const uses: readonly Use[] = [
         command: ['group', 'list'],
         prints: /team/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.groups.create('second')
         },
         refusal: /groups.*another process|another process.*groups/,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { type Machine, type Use, until } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 
 const hour = 3_600_000
 /** Each word is a queue with one job. It is delayed, so that no health line asks for a worker. */
@@ -26,7 +26,7 @@ export const uses: readonly Use[] = [
         command: ['job', 'list'],
         prints: /first +delayed/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.jobs.submit('second')
         },
         refusal: /jobs.*another process/,

@@ -1,7 +1,7 @@
 // Retained topics in the suite of duties (docs/reference/duties.md).
 
 import type { Machine, Use } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 
 const path = 'features/topics/test/sqlite.e2e.test.ts'
 const topicsAt = async (at: Machine) => (await at.call('topic-list', {})).topics
@@ -25,7 +25,7 @@ export const uses: readonly Use[] = [
         command: ['topic', 'list'],
         prints: /first/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.topics.retain('second')
         },
         refusal: /another process has "topics"/,

@@ -11,7 +11,7 @@ import {
   type Use,
   until,
 } from '@myelin/fixtures/duties'
-import { createAgent } from '@myelin/node'
+import { createAgentForTask } from '@myelin/node'
 
 const vault = 'notes'
 const rights = ['read', 'write']
@@ -51,7 +51,7 @@ export const uses: readonly Use[] = [
         command: ['vault', 'get', vault],
         prints: /first/,
         program: async ({ ann }) => {
-          await using agent = await createAgent({ home: ann.home })
+          await using agent = await createAgentForTask({ home: ann.home })
           await agent.vault.open(vault)
         },
         refusal: /vault.*another process/,

@@ -21,7 +21,7 @@ test('a TPM opens our credential, and tpm2_checkquote accepts its quote', {
 }, async () => {
   verifies('R203')
   const tpm = await certifiedTpm()
-  const source = await machineAttester({ tcti: tpm.tcti, chainFile: tpm.chainFile })({
+  const source = await machineAttester({ tcti: tpm.tcti })({
     kind: 'tpm',
     registers: [7, 0],
   })

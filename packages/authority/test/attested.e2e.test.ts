@@ -109,7 +109,7 @@ test('only a restricted key in a TPM that the token trusts counts', withTpm, asy
   const policy = { kind: 'tpm', measurements: [freshTpm] } as const
   const token = await ca.token({ ...policy, roots: [good.root] })
   const demand = { kind: 'tpm', registers: [0, 2, 4, 7] } as const
-  const attesterOf = ({ tcti, chainFile }: typeof good) => machineAttester({ tcti, chainFile })
+  const attesterOf = ({ tcti }: typeof good) => machineAttester({ tcti })
   const [own, foreign] = [await attesterOf(good)(demand), await attesterOf(other)(demand)]
   await using stack = new AsyncDisposableStack()
   for (const source of [own, foreign]) stack.defer(async () => source[Symbol.asyncDispose]?.())

@@ -8,7 +8,14 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { htx } from '@myelin/htx/feature'
-import { confirmRestore, createAgent, localControl, restoreFolder, saveFolder } from '@myelin/node'
+import {
+  confirmRestore,
+  createAgent,
+  createAgentForTask,
+  localControl,
+  restoreFolder,
+  saveFolder,
+} from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
@@ -69,7 +76,7 @@ test('one process has the keys; a removal revokes one, and an end all', slow, as
     await using bob = await createAgent({ name: 'bob' })
     await bob.join(await site.invite())
     for (const name of ['bob', 'eva']) await site.network.htx.issue(name)
-    await using second = await createAgent({ home })
+    await using second = await createAgentForTask({ home })
     await assert.rejects(second.network.htx.revoke('eva'), { code: 'NODE_FEATURE' })
     await using control = localControl({ agent: site, clock: systemClock })
     const { ended, remaining } = await control.call('trust-remove', { agent: bob.id })

@@ -11,7 +11,7 @@ import { MemoryMailStore } from '@myelin/fabric'
 import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
 import { rootSettings } from '@myelin/fixtures/certificates/test-authority'
 import { fileKeys } from '@myelin/identity'
-import { createAgent } from '@myelin/node'
+import { createAgent, createAgentForTask } from '@myelin/node'
 import { callAgent } from '@myelin/node/control/call'
 import { rotatingFile } from '../../../logs/src/log-file.ts'
 
@@ -128,7 +128,7 @@ test('a removal that a full disk has refused is stored when it is repeated', {
   disk.free()
   await remove()
   // As after a kill: this one has only what is on the disk.
-  await using other = await createAgent({ home, logger: silentLogger })
+  await using other = await createAgentForTask({ home, logger: silentLogger })
   assert.equal(other.access.isRemoved(thief.id), true)
 })
 
