@@ -24,6 +24,8 @@ await using agent = await attachAgent({ waitMs: Infinity })
 // At the end, the server finishes its open requests before the program detaches.
 await using server = createServer(async (request, response) => {
   const [status, body] = await route(request).catch(explain)
+  // A busy caller would otherwise keep its connection, and with it the old release.
+  if (!server.listening) response.setHeader('connection', 'close')
   response.writeHead(status, { 'content-type': 'application/json' })
   response.end(`${JSON.stringify(body)}\n`)
 })
