@@ -64,8 +64,8 @@ export interface PeerFacts {
   /** What is wrong with a token that it has shown. */
   readonly tokenFault?: string | undefined
   readonly certificate: CertificateFinding
-  /** The roles of agents that are trusted only because of their certificate. */
-  readonly certifiedRoles: readonly string[]
+  /** The roles of agents that are trusted only because of their certificate. Undefined if a certificate admits no agent. */
+  readonly certifiedRoles: readonly string[] | undefined
   /** Roles that it does not get, whatever gives them: those for attested agents, unless it is one. */
   readonly withheldRoles?: readonly string[] | undefined
   /** Whether an access token gives it any rights now. */
@@ -139,7 +139,8 @@ const noCertificate = { capabilities: undefined, expiresMs: undefined } as const
 function voucherOf({ trusted, certificate, certifiedRoles, hasLoan }: PeerFacts) {
   if (trusted !== undefined) return trusted
   // An invalid certificate is no reason for trust. The next step reports what is wrong with it.
-  if (certificate.state !== 'unneeded') return { by: 'certificate', roles: certifiedRoles } as const
+  if (certificate.state !== 'unneeded' && certifiedRoles !== undefined)
+    return { by: 'certificate', roles: certifiedRoles } as const
   return hasLoan ? ({ by: 'loan', roles: [] } as const) : undefined
 }
 

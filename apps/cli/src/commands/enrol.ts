@@ -17,8 +17,8 @@ export const enrol = defineCommand({
   name: 'enrol',
   summary: 'Get a certificate with a token of "myelin ca token".',
   details: [
-    'The agent then shows the certificate to every peer, renews it itself, and trusts the roots of the authority.',
-    'The setting certificates.admission decides whether it also asks its peers for certificates.',
+    'The agent then shows the certificate to every peer, renews it itself, and refuses peers whose certificate from that authority is revoked or has expired.',
+    'The setting certificates.admission decides whether a certificate admits a peer, and whether every peer needs one.',
     'Other users of this machine can see a token on the command line, so prefer - and the standard input.',
   ],
   options: { ...timeoutOption, ...agentOptions },
@@ -39,8 +39,6 @@ export const enrol = defineCommand({
     output.result({ subject, issuer, capabilities, expires: ends }, function* () {
       yield `has a certificate as ${printable(subject)} from ${printable(issuer)} until ${ends}`
       yield `capabilities: ${capabilities.join(', ') || 'none'}`
-      if (settings.configuration.certificates.admission === 'ignore')
-        yield 'This agent does not ask its peers for certificates yet. To change that, set certificates.admission to "accept" or "require".'
     })
     return 0
   },

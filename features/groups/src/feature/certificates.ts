@@ -13,9 +13,12 @@ type Judgement =
 interface Certificates {
   readonly credentials: { readonly chain: Chain } | undefined
   readonly settings: { readonly admission: string }
-  /** Undefined if certificates of others are ignored. */
+  /** Undefined in a page, which checks no certificates. */
   readonly peers:
-    | { judge(agent: AgentId, shown: { chain: Chain; ocsp: undefined }): Judgement }
+    | {
+        counts(shown: { chain: Chain }): boolean
+        judge(agent: AgentId, shown: { chain: Chain; ocsp: undefined }): Judgement
+      }
     | undefined
 }
 
@@ -38,8 +41,8 @@ export function objection(
   { peers, settings }: Certificates,
 ): string | undefined {
   if (judge.isShut(newcomer.agent)) return 'agent_shut_out'
-  if (peers === undefined) return undefined
   const { agent, certificates: chain } = newcomer
+  if (!peers?.counts({ chain })) return undefined
   if (chain.length === 0 && settings.admission !== 'require') return undefined
   const judged = peers.judge(agent, { chain, ocsp: undefined })
   return judged.isValid ? undefined : judged.refusal.reason

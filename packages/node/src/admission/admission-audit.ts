@@ -10,8 +10,8 @@ interface AdmissionAuditParts {
   readonly audit: Auditing
   readonly clock: Clock
   readonly isRequired: boolean
-  /** Whether certificates are checked, so that their names may be recorded. */
-  readonly areVerified: boolean
+  /** Whether the peer's certificate was checked, so that its names may be recorded. */
+  isVerified(candidate: Candidate): boolean
 }
 
 const recordedMax = 16_384
@@ -33,7 +33,8 @@ export class AdmissionAudit {
 
   /** Records the decision on a session, and may turn an admission into a refusal. */
   async session(candidate: Candidate, admission: Admission): Promise<Admission> {
-    const final = await this.#parts.audit.decided(candidate, admission, this.#parts.areVerified)
+    const { audit, isVerified } = this.#parts
+    const final = await audit.decided(candidate, admission, isVerified(candidate))
     if (final.isAdmitted) this.#recorded.take(candidate.peer.agent, () => true)
     return final
   }

@@ -95,9 +95,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   })
   const revoked = await keepRevokedAgents(guard, home.store, parts)
   const certificates = certificateRule(parts)
-  // A relay passes on the certificates of agents whose mail it keeps, even if it does not check certificates itself.
-  const isKept = certificates !== undefined || configuration.relay.isOn
-  const known = isKept ? await KnownCertificates.open(home.store, logger) : undefined
+  const known = await KnownCertificates.open(home.store, logger)
   const pins = await HybridPins.open(home.store, logger)
   const isHeld = restoreHold(configuration.home, 'peers')
   if (isHeld())
@@ -130,7 +128,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
         audit,
         clock,
         isRequired: configuration.audit.mode === 'required',
-        areVerified: certificates !== undefined,
+        isVerified: ({ credentials }) => !!credentials && certificates.peers.counts(credentials),
       }),
   })
   const adopt = (changed: Rules) => {
@@ -155,7 +153,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   }
   const settled = async () => {
     await revoked.settled()
-    await known?.settled()
+    await known.settled()
     await pins.settled()
   }
   const { keep, refresh } = revoked
@@ -164,13 +162,10 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   return access
 }
 
-/** Undefined if certificates are ignored. */
-function certificateRule({
-  configuration,
-  certificates: { peers },
-}: AccessParts): CertificateRule | undefined {
+function certificateRule({ configuration, certificates: { peers } }: AccessParts): CertificateRule {
   const { admission, roles, attestedRoles } = configuration.certificates
-  return peers && { peers, isRequired: admission === 'require', roles, attestedRoles }
+  const isRequired = admission === 'require'
+  return { peers, isRequired, roles: admission === 'ignore' ? undefined : roles, attestedRoles }
 }
 
 interface AccessState {
@@ -224,7 +219,7 @@ export class AgentAccess {
     )
     if (parts.meshTrust) this.#watching.push(parts.meshTrust.watch(() => guard.refresh()))
     // Revocation lists, authorities and distrust change the validity of every certificate.
-    if (verifier !== undefined) this.#watching.push(verifier.watch(() => guard.refresh()))
+    this.#watching.push(verifier.watch(() => guard.refresh()))
     this.responder = new Responder({
       guard,
       log,

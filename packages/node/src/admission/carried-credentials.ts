@@ -29,7 +29,7 @@ export class CarriedCredentials {
   }
 
   get isVerifying(): boolean {
-    return this.#certificates.peers !== undefined
+    return this.#certificates.isChecking
   }
 
   get own(): Uint8Array | undefined {
@@ -51,8 +51,8 @@ export class CarriedCredentials {
     const { verifier, peers, credentials } = this.#certificates
     if (stored[0] === sequenceTag) {
       // The verifier can compare only the lists of issuers that it has met.
-      peers?.judge(this.#fabric.id, credentials)
-      verifier?.updateCrl(stored)
+      peers.judge(this.#fabric.id, credentials)
+      verifier.updateCrl(stored)
     } else {
       const keeper = AgentCertificates.keeperOf(this.#certificates)
       const before = keeper?.trust?.generation
@@ -60,14 +60,16 @@ export class CarriedCredentials {
       if (fetched !== undefined && keeper?.trust?.generation !== before) this.#outdated.add(fetched)
     }
     if (fetched === undefined || this.#outdated.has(fetched)) return false
-    return fetched[0] !== sequenceTag || verifier?.updateCrl(fetched).ok === true
+    return fetched[0] !== sequenceTag || verifier.updateCrl(fetched).ok
   }
 
   check(agent: AgentId, encoded: Uint8Array): string | undefined {
     const decoded = decodeCredentials(encoded)
     if (!decoded.ok) return decoded.fault
-    const judged = this.#certificates.peers?.judge(agent, decoded.value)
-    if (judged?.isValid !== false) return undefined
+    const { peers } = this.#certificates
+    if (!peers.counts(decoded.value ?? { chain: [] })) return undefined
+    const judged = peers.judge(agent, decoded.value)
+    if (judged.isValid) return undefined
     const { reason } = judged.refusal
     if (reason === 'certificate_expired' && decoded.value)
       this.#judge.past.learn(agent, decoded.value)

@@ -81,8 +81,9 @@ export class PastRights {
 
   /** The gate of a stranger, if it had these roles. The caller decides whose word counts for them. */
   gateWithRoles(agent: AgentId, roles: readonly string[]): Gate | undefined {
-    const facts = this.#parts.factsOf(agent)
-    const isStranger = facts.trusted === undefined && facts.certificate.state === 'unneeded'
+    const facts = this.#factsDespiteExpiry(agent)
+    const isCertified = facts.certificate.state !== 'unneeded' && facts.certifiedRoles !== undefined
+    const isStranger = facts.trusted === undefined && !isCertified
     if (!isStranger || this.of(agent)?.refusal === 'certificate_revoked') return undefined
     const trusted = { by: 'introduction', roles } as const
     return this.#admit(agent, { ...facts, trusted }, 'on the word of the submitter of a job').gate
@@ -91,7 +92,7 @@ export class PastRights {
   /** The gate of a stranger by its mesh pass, if that was valid at this time. */
   gateByPass(agent: AgentId, pass: Uint8Array, atMs: number): Gate | undefined {
     const membership = this.#parts.meshTrust?.key.check(agent, pass, atMs)
-    const facts = this.#parts.factsOf(agent)
+    const facts = this.#factsDespiteExpiry(agent)
     // An entry that an operator or an invitation has made has all the roles of its agent.
     const isStranger = facts.trusted === undefined || facts.trusted.by === 'configuration'
     if (!membership?.ok || !isStranger) return undefined
@@ -106,12 +107,24 @@ export class PastRights {
     return judgement.isAdmitted ? judgement.roles : undefined
   }
 
+  /** Where a certificate gives no rights, its end takes none from what was signed earlier. */
+  #factsDespiteExpiry(agent: AgentId): PeerFacts {
+    const facts = this.#parts.factsOf(agent)
+    const { certificate, certifiedRoles } = facts
+    const hasExpired =
+      certificate.state === 'refused' && certificate.fault === 'certificate_expired'
+    return hasExpired && certifiedRoles === undefined
+      ? { ...facts, certificate: { state: 'unneeded' } }
+      : facts
+  }
+
   #standingOf(agent: AgentId): PastStanding | undefined {
     const { certificates, known, clock } = this.#parts
     const latestFirst = [known?.get(agent), this.#carried.peek(agent)]
       .flatMap((credentials) => {
         const leaf = credentials?.chain[0] && decodeCertificate(credentials.chain[0])
-        return credentials && leaf?.ok ? { credentials, leaf: leaf.value } : []
+        const counts = credentials && certificates?.peers.counts(credentials)
+        return counts && leaf?.ok ? { credentials, leaf: leaf.value } : []
       })
       .sort((a, b) => b.leaf.notAfterMs - a.leaf.notAfterMs)
     // An earlier certificate never stands in for a later one that is refused.

@@ -112,7 +112,7 @@ function wordsOf(step: JudgementStep, facts: PeerFacts, standing?: Standing): st
   if (step === 'trust') {
     const by = standing?.by ?? facts.trusted?.by ?? 'certificate'
     const roles = standing?.roles ?? facts.trusted?.roles ?? []
-    const given = facts.trusted?.roles ?? facts.certifiedRoles
+    const given = facts.trusted?.roles ?? facts.certifiedRoles ?? []
     const lacked = given.filter((role) => facts.withheldRoles?.includes(role))
     const note = lacked.length === 0 ? '' : ` Without attestation it is no ${lacked.join(', ')}.`
     return `${vouchers[by]}${roles.length === 0 ? '' : `, as ${roles.join(', ')}`}.${note}`

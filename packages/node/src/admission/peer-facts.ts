@@ -23,8 +23,8 @@ export interface CertificateRule {
   readonly peers: PeerCertificates
   /** True if no agent is admitted without a certificate, not even one in the trust store. */
   readonly isRequired: boolean
-  /** The roles of agents that are admitted by their certificate alone. */
-  readonly roles: readonly string[]
+  /** The roles of agents that are admitted by their certificate alone. Undefined if it admits no agent. */
+  readonly roles: readonly string[] | undefined
   /** The roles that only agents with an attested certificate can have. */
   readonly attestedRoles?: readonly string[]
 }
@@ -38,7 +38,6 @@ export interface FactParts {
   readonly meshTrust?: Pick<MeshTrust, 'admit' | 'addedRoles' | 'key'> | undefined
   /** The agents in `relay.use`. */
   readonly relays?: ReadonlySet<string | undefined> | undefined
-  /** Undefined if certificates are ignored. */
   readonly certificates?: CertificateRule | undefined
   /** Supports agents that nothing else supports. */
   readonly vouch?: ((agent: AgentId) => PeerFacts['trusted']) | undefined
@@ -80,7 +79,7 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
     trusted,
     certificate,
     withheldRoles: withheldRoles(parts, certificate),
-    certifiedRoles: certificates?.roles ?? [],
+    certifiedRoles: certificates?.roles,
     hasLoan: withLoans && guard.hasAccess(agent),
   }
 }
@@ -91,7 +90,7 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
  */
 export function namedFacts(facts: PeerFacts, excusesLapse: boolean): PeerFacts {
   const { certificate, certifiedRoles, withheldRoles: withheld } = facts
-  const roles = certificate.state === 'unneeded' ? [] : certifiedRoles
+  const roles = certificate.state === 'unneeded' ? [] : (certifiedRoles ?? [])
   const trusted = facts.trusted ?? { by: 'manual', roles }
   const hasLapsed = certificate.state === 'refused' && isLapse(certificate.fault)
   const needsAttestation = trusted.roles.some((role) => withheld?.includes(role))
@@ -127,7 +126,7 @@ export function storedRoles(parts: FactParts, agent: AgentId): readonly string[]
 export function isAddressedOnly(parts: FactParts, agent: AgentId): boolean {
   if (trustOf(parts, agent) !== undefined) return false
   if (parts.vouch?.(agent) !== undefined) return true
-  return parts.certificates === undefined || parts.known?.get(agent) === undefined
+  return parts.certificates?.roles === undefined || parts.known?.get(agent) === undefined
 }
 
 /**
@@ -180,7 +179,8 @@ export function certificateOf(
 ): CertificateFinding {
   if (rule === undefined) return { state: 'unneeded' }
   const { peers, isRequired } = rule
-  if (credentials !== undefined) return judged(peers, agent, credentials)
+  const shown = credentials && judged(peers, agent, credentials)
+  if (shown !== undefined) return shown
   if (isRequired && isPresent) return { state: 'missing' }
   const before = known?.get(agent)
   const finding = before && judged(peers, agent, before)
@@ -190,11 +190,13 @@ export function certificateOf(
   return isRequired ? { state: 'missing' } : { state: 'unneeded' }
 }
 
+/** Undefined for a certificate that does not count. */
 function judged(
   peers: PeerCertificates,
   agent: AgentId,
   credentials: Pick<Credentials, 'chain' | 'ocsp'>,
-): CertificateFinding {
+): CertificateFinding | undefined {
+  if (!peers.counts(credentials)) return undefined
   const judgement = peers.judge(agent, credentials)
   if (!judgement.isValid) return { state: 'refused', fault: judgement.refusal.reason }
   const { capabilities, expiresMs, leaf } = judgement.certificate

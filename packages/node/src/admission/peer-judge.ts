@@ -223,7 +223,8 @@ export class PeerJudge {
    * Anyone can replay an earlier one, so that replaces no later one, even if that is revoked or has expired.
    */
   learnCredentials(agent: AgentId, credentials: Credentials): boolean {
-    const judged = this.#parts.certificates?.peers.judge(agent, credentials)
+    const peers = this.#parts.certificates?.peers
+    const judged = peers?.counts(credentials) ? peers.judge(agent, credentials) : undefined
     if (judged?.isValid !== true) return false
     const later = laterCertificate(this.#parts, agent, judged.certificate.leaf.notBeforeMs)
     if (later !== undefined) return later.state === 'valid'
@@ -296,8 +297,13 @@ export class PeerJudge {
 
   /** Decisions that were based on an earlier certificate are made again. */
   #remember(agent: AgentId, credentials: Credentials): void {
-    if (this.#parts.excusesLapse) return
-    this.#parts.known?.remember(agent, credentials)
+    const { certificates, known, excusesLapse } = this.#parts
+    if (excusesLapse) return
+    // One that does not count is kept for relays and a later enrolment, but hides none that counts.
+    const before = known?.get(agent)
+    if (before && certificates?.peers.counts(before) && !certificates.peers.counts(credentials))
+      return
+    known?.remember(agent, credentials)
     this.forget(agent)
   }
 
@@ -355,7 +361,9 @@ export class PeerJudge {
     if (candidate.isProofPending) return this.#answer(candidate, judgement)
     const pinning = judgement.isAdmitted ? this.#keys.pin(candidate) : undefined
     if (judgement.isAdmitted) this.#parts.pins.remember(peer)
-    if (judgement.isAdmitted && credentials !== undefined) this.#remember(agent, credentials)
+    // A peer that first shows its certificate after the revocation must gain nothing by leaving it out.
+    const isNoted = judgement.isAdmitted || (facts.trusted && isRevoked(facts.certificate))
+    if (isNoted && credentials !== undefined) this.#remember(agent, credentials)
     // A peer that shows a valid token has used it, even if something else admits the peer or keeps it out for good.
     const isSpent = judgement.isAdmitted || judgement.step === 'block'
     const answer =

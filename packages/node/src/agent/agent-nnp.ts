@@ -78,7 +78,7 @@ function admissionOf({ certificates, access }: AgentNnpParts): NnpAdmission {
   const { guard, judge } = access
   return {
     admit: ({ chain, role, remoteAddress }) => {
-      const verified = verifier?.verify(chain, { purpose: role }) ?? err('verifier_missing')
+      const verified = verifier.verify(chain, { purpose: role })
       if (!verified.ok) return verified
       const { agent, network, capabilities: granted, expiresMs } = verified.value
       if (agent === undefined || network === undefined) return err('network_missing')

@@ -124,14 +124,15 @@ function identityOf({ key, cert, identity }: TlsOptions): TlsOptions {
 
 /**
  * The agent's certificate is also used for TLS, and its verifier checks peers there, unless the
- * settings `tls` name a key or authorities of their own.
+ * settings `tls` name a key or authorities of their own. Where certificates admit no agent, TLS trusts
+ * the public authorities, and only the session checks the peer's certificate.
  */
 function withCertificates(options: TlsOptions, certificates: AgentCertificates): TlsOptions {
-  const { identity, peers } = certificates
+  const { identity, settings } = certificates
   const hasOwnKey =
     options.key !== undefined || options.identity !== undefined || identity === undefined
   const hasOwnJudge =
-    options.ca !== undefined || options.authorities !== undefined || peers === undefined
+    options.ca !== undefined || options.authorities !== undefined || settings.admission === 'ignore'
   const isRequired = options.requestCert ?? false
   return {
     ...options,

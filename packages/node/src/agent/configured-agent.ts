@@ -143,7 +143,13 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
         learn: (peer) => fabric.learn(peer),
       }),
     )
-    if (certificates.verifier !== undefined || certificates.credentials !== undefined)
+    // Only a handshake shows certificates, so no revocation could end a session from before.
+    opened.use(
+      certificates.watchEnrolment(() => {
+        for (const { agent } of fabric.peers()) void fabric.disconnect(agent)
+      }),
+    )
+    if (certificates.isChecking || certificates.credentials !== undefined)
       opened.use(watchExpiry({ certificates, clock, logger, metrics: this.metrics }))
     this.send = fabric.send.bind(fabric) as Agent['send']
     this.sendMany = fabric.sendMany.bind(fabric)

@@ -52,14 +52,14 @@ export interface CertificateParts {
 }
 
 export class AgentCertificates implements AsyncDisposable {
-  /** Undefined if certificates of others are ignored. */
-  readonly verifier: CertificateVerifier | undefined
-  readonly peers: PeerCertificates | undefined
+  readonly verifier: CertificateVerifier
+  readonly peers: PeerCertificates
   readonly #parts: CertificateParts
   readonly #staple: Staple
   /** Authorities in the settings, in addition to those of the authority at which the agent has enrolled. */
   #anchors: readonly Uint8Array[] = []
   readonly #held: Disposable[] = []
+  readonly #enrolmentWatchers = new Set<() => void>()
   #adopted: CertificateMaterial = {}
   #keeper: CertificateKeeper | undefined
   #openingKeeper: Promise<CertificateKeeper> | undefined
@@ -73,11 +73,11 @@ export class AgentCertificates implements AsyncDisposable {
   #hybridIssuers: readonly Uint8Array[] = []
 
   private constructor(parts: CertificateParts) {
-    const { settings, clock, logger, http } = parts
+    const { clock, logger, http } = parts
     this.#parts = parts
-    this.verifier = settings.admission === 'ignore' ? undefined : verifierOf(parts)
+    this.verifier = verifierOf(parts)
     const followLists = this.#followLists.bind(this)
-    this.peers = this.verifier && new PeerCertificates(this.verifier, { ...parts, followLists })
+    this.peers = new PeerCertificates(this.verifier, { ...parts, followLists })
     this.#staple = new Staple({ clock, logger, http, changed: () => this.#update() })
   }
 
@@ -93,16 +93,13 @@ export class AgentCertificates implements AsyncDisposable {
       check: (read) => checkMaterial(materialOf(material, read), paths),
       adopt: (read) => certificates.#adopt(read),
     })
-    certificates.#hasOwnChain = materialOf(material, texts).chain !== undefined
+    const { chain, anchors } = materialOf(material, texts)
+    certificates.#hasOwnChain = chain !== undefined
     const isEnrolled = (await home.store.get(heldCertificateName)) !== undefined
-    if (isEnrolled || certificates.verifier !== undefined) await certificates.#openKeeper()
+    const admits = settings.admission !== 'ignore'
+    if (isEnrolled || admits || anchors !== undefined) await certificates.#openKeeper()
     certificates.#adopt(texts)
-    const hasAnchors = certificates.#anchors.length > 0
-    if (
-      certificates.verifier !== undefined &&
-      !hasAnchors &&
-      certificates.#keeper?.trust === undefined
-    )
+    if (admits && !certificates.#knowsAuthority)
       logger.log('warn', 'no-authorities', { mend: 'set certificates.anchorsFile, or enrol' })
     opened.move()
     return certificates
@@ -115,6 +112,16 @@ export class AgentCertificates implements AsyncDisposable {
 
   get settings(): CertificateParts['settings'] {
     return this.#parts.settings
+  }
+
+  /** Whether the certificates of peers are checked. That begins when the agent knows an authority. */
+  get isChecking(): boolean {
+    const { admission, revocation } = this.#parts.settings
+    return admission !== 'ignore' || (revocation !== 'off' && this.#knowsAuthority)
+  }
+
+  get #knowsAuthority(): boolean {
+    return this.#anchors.length > 0 || this.#keeper?.trust !== undefined
   }
 
   get clock(): Clock {
@@ -137,19 +144,28 @@ export class AgentCertificates implements AsyncDisposable {
    */
   judgeTls(peer: TlsPeer, isRequired: boolean): string | undefined {
     const chain = peer.chain.length === 0 ? [] : [...peer.chain, ...this.#hybridIssuers]
-    return this.peers?.judgeTls({ ...peer, chain }, isRequired)
+    return this.peers.judgeTls({ ...peer, chain }, isRequired)
   }
 
   /**
    * Gets a certificate from an authority with a token of `myelin ca token`. The agent shows it at
-   * once, renews it at half of its validity, and trusts the roots of the authority. Throws
-   * `AUTHORITY_REMOTE`.
+   * once, renews it at half of its validity, and checks the certificates that its peers have from
+   * that authority. Throws `AUTHORITY_REMOTE`.
    */
   async enrol(token: string): Promise<HeldCertificate> {
     if (this.#isClosed) throw certificateError('the agent is closed; create a new one')
-    const held = await (await this.#openKeeper()).enrol(token)
+    const keeper = await this.#openKeeper()
+    const isFirst = keeper.current === undefined
+    const held = await keeper.enrol(token)
     this.#trust()
+    if (isFirst) for (const enrolled of this.#enrolmentWatchers) enrolled()
     return held
+  }
+
+  /** Calls `enrolled` when the agent has got its first certificate from an authority. @internal */
+  watchEnrolment(enrolled: () => void): Disposable {
+    this.#enrolmentWatchers.add(enrolled)
+    return { [Symbol.dispose]: () => void this.#enrolmentWatchers.delete(enrolled) }
   }
 
   /** Shows this certificate from now on. Throws `NODE_CERTIFICATE`. */
@@ -266,13 +282,13 @@ export class AgentCertificates implements AsyncDisposable {
   /** The authorities in the settings and in the newest trust bundle, without those that the bundle distrusts. */
   #trust(): void {
     const { roots = [], distrusted = [] } = this.#keeper?.trust ?? {}
-    this.verifier?.distrustKeys(distrusted)
-    this.verifier?.updateAnchors([...this.#anchors, ...roots.map(({ encoded }) => encoded)])
+    this.verifier.distrustKeys(distrusted)
+    this.verifier.updateAnchors([...this.#anchors, ...roots.map(({ encoded }) => encoded)])
   }
 
   #takeList(list: Uint8Array): void {
-    const taken = this.verifier?.updateCrl(list)
-    if (taken === undefined || taken.ok) return
+    const taken = this.verifier.updateCrl(list)
+    if (taken.ok) return
     this.#parts.log.record({
       kind: 'revocation-list-refused',
       severity: 'warning',

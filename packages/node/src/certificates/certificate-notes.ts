@@ -19,7 +19,7 @@ export async function noteFailedRenewal(
   await note(store, 'certificate-renewal', held, reason)
 }
 
-/** Has its own verifier, because an agent that ignores the certificates of peers has none. */
+/** Has its own verifier, because the agent's has a policy for peers, which its own certificate need not meet. */
 export async function noteIfRevoked(
   store: Store,
   held: HeldCertificate | undefined,

@@ -15,6 +15,7 @@ import {
 } from '@myelin/identity/x509'
 import type { Credentials, SessionErrorCode } from '@myelin/session'
 import type { TlsPeer } from '@myelin/transport'
+import type { Configuration } from '../configuration/config-settings.ts'
 
 export interface CertificateRefusal {
   readonly code: SessionErrorCode
@@ -29,6 +30,7 @@ export type CertificateJudgement =
 export interface PeerCertificateParts {
   readonly log: SecurityLog
   readonly clock: Clock
+  readonly settings: Pick<Configuration['certificates'], 'admission' | 'revocation'>
   /** Called with the path of each valid agent, and with each path that lacks only its lists. */
   readonly followLists: (path: VerifiedCertificate['path']) => void
 }
@@ -40,6 +42,16 @@ export class PeerCertificates {
   constructor(verifier: CertificateVerifier, parts: PeerCertificateParts) {
     this.#verifier = verifier
     this.#parts = parts
+  }
+
+  /**
+   * Whether a chain is verified at all. Where certificates admit no agent, one of an unknown authority
+   * says nothing for or against its holder, who could as well leave it out.
+   */
+  counts({ chain }: Pick<Credentials, 'chain'>): boolean {
+    const { admission, revocation } = this.#parts.settings
+    if (admission !== 'ignore') return true
+    return revocation !== 'off' && this.#verifier.knowsAuthorityOf(chain)
   }
 
   /** Checks that an agent shows a certificate of its own that is valid now. The handshake proves its key. */
@@ -78,6 +90,7 @@ export class PeerCertificates {
   certifiedKey(agent: AgentId, credentials: Credentials | undefined): CertifiedKey | undefined {
     const leaf = credentials?.chain[0]
     if (leaf === undefined || !mayNamePostQuantumKey(leaf)) return undefined
+    if (credentials === undefined || !this.counts(credentials)) return undefined
     const judgement = this.judge(agent, credentials)
     return judgement.isValid ? certifiedKeyOf(judgement.certificate.path) : undefined
   }

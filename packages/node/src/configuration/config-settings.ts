@@ -143,7 +143,7 @@ export const ownRelations: readonly Relation<Configuration>[] = [
   {
     paths: ['certificates.attestedRoles', 'certificates.admission'],
     holds: ({ certificates: own }) => own.attestedRoles.length === 0 || own.admission !== 'ignore',
-    problem: 'needs the certificates of peers, but certificates.admission ignores them',
+    problem: 'needs admission by certificates, but certificates.admission is "ignore"',
     expected: 'certificates.admission accept or require',
   },
   {

@@ -44,8 +44,8 @@ export async function runningCertificate(
   // The agent need not trust its own authority, but it can still read the answer that it staples.
   const own = new CertificateVerifier({ clock, anchors: credentials.chain.slice(1) })
   const refusal = [verifier, own]
-    .map((one) => one?.verify(credentials.chain, { purpose: 'any', ocsp }))
-    .map((verdict) => (verdict?.ok === false ? refusals[verdict.fault] : undefined))
+    .map((one) => one.verify(credentials.chain, { purpose: 'any', ocsp }))
+    .map((verdict) => (verdict.ok ? undefined : refusals[verdict.fault]))
     .find(Boolean)
   const { current: held, trust } = AgentCertificates.keeperOf(certificates) ?? {}
   if (held && trust && equalBytes(held.certificate.encoded, leaf.encoded))

@@ -71,8 +71,8 @@ export async function learnCertificate(
   if (credentials === 'unanswered') return true
   if (credentials === undefined || judge.learnCredentials(about, credentials)) return false
   // The check has begun to fetch the lists that it lacks.
-  const judged = certificates.peers?.judge(about, credentials)
-  return judged?.isValid === false && judged.refusal.reason === 'revocation_unknown'
+  const judged = certificates.peers.judge(about, credentials)
+  return !judged.isValid && judged.refusal.reason === 'revocation_unknown'
 }
 
 /** Whether a certificate or a key that becomes known can reverse a refusal. */
@@ -132,7 +132,7 @@ export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts)
 
 /** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
 function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost): boolean {
-  const judged = credentials && peers?.judge(fabric.id, credentials)
+  const judged = credentials && peers.judge(fabric.id, credentials)
   return judged?.isValid === false && isLapse(judged.refusal.reason)
 }
 

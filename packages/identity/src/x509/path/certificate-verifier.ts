@@ -9,9 +9,15 @@ import { type Clock, emptyBytes, equalBytes, ok, RecentMap, type Result } from '
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { myelinOids } from '../../der/oids.ts'
 import { IdentityError } from '../../errors.ts'
-import { anchorsMax, verifiedCertificateMs, verifiedCertificatesMax } from '../../limits.ts'
+import {
+  anchorsMax,
+  chainCertificatesMax,
+  verifiedCertificateMs,
+  verifiedCertificatesMax,
+} from '../../limits.ts'
 import { modernAlgorithms } from '../certificate/algorithm-policy.ts'
 import { type Certificate, decodeCertificate } from '../certificate/certificate.ts'
+import { checkSignature } from '../certificate/signature-check.ts'
 import { authorityKeysMax } from '../limits.ts'
 import type { RevocationMode } from '../revocation/revocation-check.ts'
 import type { RevocationList } from '../revocation/revocation-list.ts'
@@ -185,6 +191,22 @@ export class CertificateVerifier {
   /** The newest revocation lists whose signature was verified, in DER. @internal */
   get verifiedCrls(): Uint8Array[] {
     return this.#trust.lists.genuine
+  }
+
+  /**
+   * Whether an anchor has signed a certificate of the chain. It says nothing about validity.
+   * @internal
+   */
+  knowsAuthorityOf(chain: readonly Uint8Array[]): boolean {
+    const { anchors, policy } = this.#trust
+    if (anchors.size === 0) return false
+    const { algorithms = modernAlgorithms } = policy
+    return chain.slice(0, chainCertificatesMax).some((encoded) => {
+      const decoded = decodeCertificate(encoded)
+      if (!decoded.ok) return false
+      const issuers = anchors.get(decoded.value.issuer.key) ?? []
+      return issuers.some((one) => checkSignature(decoded.value, one, algorithms) === undefined)
+    })
   }
 
   /** Replaces all anchors. Throws like the constructor, and then changes nothing. */

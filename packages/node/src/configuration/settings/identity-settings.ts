@@ -73,7 +73,7 @@ export const certificatesSettings = group(
   'Certificates of agents, in sessions and on addresses with /tls.',
   {
     admission: choice(
-      'Ignore certificates (ignore), admit agents with a valid certificate (accept), or admit no agent without one (require).',
+      'A valid certificate admits no agent (ignore), admits its holder (accept), or is also required of every peer (require). With each value, an agent that knows an authority refuses its revoked and expired certificates.',
       { choices: ['ignore', 'accept', 'require'], default: 'ignore' },
     ),
     anchorsFile: text('Certificate authorities that this agent trusts (PEM).', {

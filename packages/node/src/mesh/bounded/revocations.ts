@@ -28,19 +28,20 @@ export function spreadRevocations({
   const spread = new RevocationSpread({
     clock,
     neighbours,
-    lists: () => verifier?.verifiedCrls ?? [],
-    take: (list) => void verifier?.updateCrl(list),
+    lists: () => verifier.verifiedCrls,
+    take: (list) => void verifier.updateCrl(list),
     send: (to, message) => sender.send(to, message),
   })
   const open = new DisposableStack()
   open.defer(() => spread.close())
   open.use(
     fabric.handle(type, ({ from, payload }: Received<Uint8Array>) => {
-      if (verifier !== undefined) spread.receive(from, payload)
+      if (certificates.isChecking) spread.receive(from, payload)
     }),
   )
-  open.use(verifier?.watch(() => void spread.changed()))
-  if (verifier !== undefined) spread.start()
+  open.use(verifier.watch(() => void spread.changed()))
+  if (certificates.isChecking) spread.start()
+  else open.use(certificates.watchEnrolment(() => spread.start()))
   return {
     offer: (to) => {
       // A list that came before the certificate of its issuer is verified without notice.
