@@ -197,5 +197,5 @@ export {
   type RevocationListFault,
   type RevokedCertificate,
 } from './revocation/revocation-list.ts'
-export type { RevocationUpdateFault } from './revocation/revocation-lists.ts'
+export type { RevocationUpdateFault, SignedCrl } from './revocation/revocation-lists.ts'
 export { type RevocationReason, revocationReasons } from './revocation/revocation-reason.ts'

@@ -1,7 +1,7 @@
-// Carries over what the original home has learned from its authority: distrusted issuers, removed
-// roots, and the last certificates of peers, by which a revoked peer is refused if it shows none.
+// Carries over what the original home has learned from its authority: revocation lists, distrusted
+// issuers, removed roots, and the last certificates of peers, by which a revoked peer is refused if it shows none.
 
-import { emptyBytes, equalBytes } from '@myelin/base'
+import { emptyBytes, equalBytes, type Store } from '@myelin/base'
 import { hasCapabilities } from '@myelin/identity'
 import {
   agentOf,
@@ -9,13 +9,26 @@ import {
   type Certificate,
   capabilitiesOf,
   checkSignature,
+  decodeRevocationList,
+  entryKey,
   modernAlgorithms,
+  type RevocationList,
 } from '@myelin/identity/x509'
 import { knownCertificatesFolder, storedChain } from '../admission/known-certificates.ts'
+import { decodeStoredList, storedListsFolder } from '../certificates/stored-lists.ts'
 import type { Comparison } from './later-changes.ts'
+
+/** Far more than an authority has issuers, and far less than a verifier keeps. */
+const listsMax = 256
 
 const otherAuthority =
   'The original may distrust issuers or roots that this home trusts; enrol again with "myelin enrol".'
+
+interface StoredList {
+  readonly name: string
+  readonly record: Uint8Array
+  readonly list: RevocationList
+}
 
 /** The agent verifies these at each use. But a forged one must not displace one that is revoked. */
 export async function carryOverPeerCertificates(homes: Comparison): Promise<void> {
@@ -48,6 +61,34 @@ function isNarrower(later: Certificate, before: Certificate): boolean {
   const [has, had] = [capabilitiesOf(later), capabilitiesOf(before)]
   if (had.ok && !hasCapabilities(has.ok ? has.value : 0, had.value)) return true
   return before.extensions.has(attestationOid) && !later.extensions.has(attestationOid)
+}
+
+/** The agent verifies these, and keeps the newest. A forged one can only take room. */
+export async function carryOverLists(homes: Comparison): Promise<void> {
+  const { store, original, changed, doubts } = homes
+  const [before, later] = [await listsIn(store), await listsIn(original)]
+  if (later.length > listsMax)
+    return void doubts.push(
+      `The original has ${later.length} revocation lists, which are too many to take over; start this agent only while its authority runs.`,
+    )
+  for (const { name, record } of later) await store.put(name, record)
+  for (const name of await store.list(knownCertificatesFolder)) {
+    const agent = name.slice(knownCertificatesFolder.length)
+    const [leaf] = await storedChain(store, agent)
+    const revokes = ({ list }: StoredList) =>
+      leaf !== undefined && list.entries.has(entryKey(list.issuer, leaf.issuer, leaf.serialNumber))
+    if (later.some(revokes) && !before.some(revokes)) changed.add(agent)
+  }
+}
+
+async function listsIn(store: Store): Promise<StoredList[]> {
+  const lists: StoredList[] = []
+  for (const name of await store.list(storedListsFolder)) {
+    const record = (await store.get(name)) ?? emptyBytes
+    const list = decodeRevocationList(decodeStoredList(name, record)?.list ?? emptyBytes)
+    if (list.ok) lists.push({ name, record, list: list.value })
+  }
+  return lists
 }
 
 export async function carryOverDistrust(homes: Comparison): Promise<void> {

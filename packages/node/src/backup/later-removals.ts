@@ -14,7 +14,11 @@ import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { HomeDatabase, homeDatabaseName } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
-import { carryOverDistrust, carryOverPeerCertificates } from './later-certificates.ts'
+import {
+  carryOverDistrust,
+  carryOverLists,
+  carryOverPeerCertificates,
+} from './later-certificates.ts'
 import type { CarriedOver, Comparison } from './later-changes.ts'
 import { carryOverPeerFiles, carryOverPins, ownKeyNotes } from './later-pins.ts'
 
@@ -38,6 +42,7 @@ export async function carryOverRemovals(folder: string, original: string): Promi
     changed.add(agent)
   }
   await carryOverPeerCertificates(homes)
+  await carryOverLists(homes)
   await carryOverPins(homes, new Map(pinned))
   await carryOverPeerFiles(homes)
   await carryOverDistrust(homes)

@@ -62,6 +62,7 @@ export class AgentCertificates implements AsyncDisposable {
   readonly #enrolmentWatchers = new Set<() => void>()
   #adopted: CertificateMaterial = {}
   #keeper: CertificateKeeper | undefined
+  #lists: AsyncDisposable | undefined
   #openingKeeper: Promise<CertificateKeeper> | undefined
   /** Whether the program or the settings gave a chain at the start. It wins over an enrolled one. */
   #hasOwnChain = false
@@ -202,6 +203,7 @@ export class AgentCertificates implements AsyncDisposable {
     this.#isClosed = true
     await this.#openingKeeper?.catch(() => {})
     await this.#keeper?.[Symbol.asyncDispose]()
+    await this.#lists?.[Symbol.asyncDispose]()
     await this.#noteMutex.settled()
     this.#keeper = undefined
   }
@@ -219,6 +221,9 @@ export class AgentCertificates implements AsyncDisposable {
     const { settings, home, clock, random, logger, log } = this.#parts
     const { CertificateKeeper } = await import('@myelin/authority')
     const { noteFailedRenewal, noteIfRevoked } = await import('./certificate-notes.ts')
+    const { StoredLists } = await import('./stored-lists.ts')
+    const { verifier } = this
+    this.#lists ??= await StoredLists.open({ store: home.store, verifier, clock, logger })
     const note = (write: () => Promise<void>) => {
       void this.#noteMutex.run(write)
     }
@@ -288,6 +293,9 @@ export class AgentCertificates implements AsyncDisposable {
 
   #takeList(list: Uint8Array): void {
     const taken = this.verifier.updateCrl(list)
+    // A list is verified, and so stored, only with the certificate of its issuer, which no peer may have shown yet.
+    const own = this.#keeper?.current?.chain
+    if (own !== undefined) this.verifier.verifyExpired(own)
     if (taken.ok) return
     this.#parts.log.record({
       kind: 'revocation-list-refused',

@@ -132,7 +132,8 @@ export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts)
 
 /** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
 function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost): boolean {
-  const judged = credentials && peers.judge(fabric.id, credentials)
+  const judged =
+    credentials && peers.counts(credentials) ? peers.judge(fabric.id, credentials) : undefined
   return judged?.isValid === false && isLapse(judged.refusal.reason)
 }
 

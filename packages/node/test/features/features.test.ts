@@ -324,6 +324,7 @@ test('no store is a file of the agent, or one that ending another feature delete
     'dark.json',
     'peer-certificates',
     'peer-hybrid-keys',
+    'revocation-lists',
     'replace-static-key',
     'notes-wal',
     'notes-journal',

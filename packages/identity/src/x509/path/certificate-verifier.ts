@@ -20,8 +20,12 @@ import { type Certificate, decodeCertificate } from '../certificate/certificate.
 import { checkSignature } from '../certificate/signature-check.ts'
 import { authorityKeysMax } from '../limits.ts'
 import type { RevocationMode } from '../revocation/revocation-check.ts'
-import type { RevocationList } from '../revocation/revocation-list.ts'
-import { RevocationLists, type RevocationUpdateFault } from '../revocation/revocation-lists.ts'
+import { decodeRevocationList, type RevocationList } from '../revocation/revocation-list.ts'
+import {
+  RevocationLists,
+  type RevocationUpdateFault,
+  type SignedCrl,
+} from '../revocation/revocation-lists.ts'
 import {
   type CertificatePolicy,
   type CertificatePurpose,
@@ -84,6 +88,7 @@ export class CertificateVerifier {
   readonly #clock: Pick<Clock, 'wallMs'>
   readonly #results = new RecentMap<string, Kept>(verifiedCertificatesMax)
   readonly #watchers = new Set<EpochWatcher>()
+  readonly #crlWatchers = new Set<() => void>()
   readonly #distrusted = new Set<string>()
   /**
    * Authorities of valid paths, by name, so that their revocation lists can be verified when they
@@ -105,7 +110,9 @@ export class CertificateVerifier {
       authorities: this.#authorities,
       met: this.#met,
       distrusted: this.#distrusted,
-      lists: new RevocationLists(),
+      lists: new RevocationLists(() => {
+        for (const watcher of this.#crlWatchers) watcher()
+      }),
       revocation,
       policy,
       oids: myelinOids(policy.arc),
@@ -190,7 +197,35 @@ export class CertificateVerifier {
 
   /** The newest revocation lists whose signature was verified, in DER. @internal */
   get verifiedCrls(): Uint8Array[] {
+    return this.signedCrls.map(({ list }) => list)
+  }
+
+  /** The same with their signers, for `restoreCrl`. @internal */
+  get signedCrls(): SignedCrl[] {
     return this.#trust.lists.genuine
+  }
+
+  /**
+   * Takes back one of `signedCrls`, unless there is a newer one. The signer gains no trust by that.
+   * Returns the verifier's copy of the list, or undefined if its signature cannot be verified.
+   * @internal
+   */
+  restoreCrl(signed: SignedCrl): Uint8Array | undefined {
+    const { lists, policy } = this.#trust
+    const list = decodeRevocationList(new Uint8Array(signed.list))
+    const signer = decodeCertificate(new Uint8Array(signed.signer))
+    if (!list.ok || !signer.ok) return undefined
+    if (!lists.restore(list.value, signer.value, policy.algorithms ?? modernAlgorithms))
+      return undefined
+    this.#meet(signer.value)
+    this.#change()
+    return list.value.encoded
+  }
+
+  /** Calls `watcher` when `signedCrls` has changed, which may be during a verification. @internal */
+  watchCrls(watcher: () => void): Disposable {
+    this.#crlWatchers.add(watcher)
+    return { [Symbol.dispose]: () => void this.#crlWatchers.delete(watcher) }
   }
 
   /**

@@ -72,6 +72,12 @@ interface Held {
   readonly signers: Map<string, boolean>
 }
 
+/** A revocation list and the certificate of the key that has signed it, both in DER. */
+export interface SignedCrl {
+  readonly list: Uint8Array
+  readonly signer: Uint8Array
+}
+
 interface SignedList {
   readonly list: RevocationList
   readonly signer: RevocationStatus
@@ -81,19 +87,34 @@ const signersMax = 8
 
 export class RevocationLists {
   /** By issuer, key and scope. */
-  readonly #genuine = new Map<string, Held>()
+  readonly #genuine = new Map<string, { readonly held: Held; readonly signer: Certificate }>()
   readonly #byIssuer = new Map<string, Set<Held>>()
   readonly #pending: Held[] = []
+  readonly #kept: () => void
   #generation = 0
+
+  /** `kept` is called for each list that becomes the newest genuine one, also during a query. */
+  constructor(kept: () => void = () => {}) {
+    this.#kept = kept
+  }
 
   /** Rises with each new list. */
   get generation(): number {
     return this.#generation
   }
 
-  /** The newest lists whose signature was verified, in DER. */
-  get genuine(): Uint8Array[] {
-    return Array.from(this.#genuine.values(), ({ list }) => list.encoded)
+  /** The newest lists whose signature was verified. */
+  get genuine(): SignedCrl[] {
+    return Array.from(this.#genuine.values(), ({ held, signer }) => ({
+      list: held.list.encoded,
+      signer: signer.encoded,
+    }))
+  }
+
+  /** Adds a list that was genuine in an earlier run. Returns false unless the signer has signed it. */
+  restore(list: RevocationList, signer: Certificate, algorithms: AlgorithmPolicy): boolean {
+    const held: Held = { list, signers: new Map() }
+    return isSignedBy(held, signer, algorithms) && this.#keep(held, signer) !== 'crl_store_full'
   }
 
   /**
@@ -198,14 +219,15 @@ export class RevocationLists {
     const { list } = held
     // A list may name any key identifier, and a stolen key must not displace the lists of another.
     const key = `${hexEncode(sha256(signer.publicKey))}\n${slotOf(list)}`
-    const before = this.#genuine.get(key)
+    const before = this.#genuine.get(key)?.held
     if (before !== undefined && isOlder(list, before.list)) return 'crl_outdated'
     if (before === undefined && this.#genuine.size >= revocationListsMax) return 'crl_store_full'
     this.#generation += 1
-    this.#genuine.set(key, held)
+    this.#genuine.set(key, { held, signer })
     const ofIssuer = this.#byIssuer.get(list.issuer.key) ?? new Set()
     if (before !== undefined) ofIssuer.delete(before)
     this.#byIssuer.set(list.issuer.key, ofIssuer.add(held))
+    this.#kept()
     return undefined
   }
 }
@@ -230,7 +252,7 @@ function slotOf({ issuer, authorityKeyId, scope, deltaBase }: RevocationList): s
 }
 
 function isOlder(list: RevocationList, before: RevocationList): boolean {
-  return list.number !== undefined && before.number !== undefined
+  return list.number !== undefined && before.number !== undefined && list.number !== before.number
     ? list.number < before.number
     : list.thisUpdateMs < before.thisUpdateMs
 }
