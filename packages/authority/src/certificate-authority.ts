@@ -66,6 +66,11 @@ export interface AuthorityOptions {
    */
   readonly url?: string | undefined
   /**
+   * The address for this process if the register has none. It is not stored, and members do not
+   * accept it.
+   */
+  readonly fallbackUrl?: string | undefined
+  /**
    * The UUID of the network whose agents get certificates. By default a new one is created. The
    * register stores it.
    */
@@ -145,7 +150,8 @@ export class CertificateAuthority implements Disposable {
     const issuers = new IssuerTable(shared)
     const lists = new ListPublisher(shared)
     const evidence = new EvidenceDesk(shared)
-    const parts = { ...shared, issuers, lists, evidence, url: register.setting('url') }
+    const address = register.setting('url') ?? (members ? undefined : options.fallbackUrl)
+    const parts = { ...shared, issuers, lists, evidence, url: address }
     return new CertificateAuthority(parts, options.path)
   }
 

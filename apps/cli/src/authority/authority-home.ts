@@ -31,6 +31,7 @@ export interface AuthorityRequest extends Waiter {
   /** Where the keys of a new authority are stored, as given with `--set`. */
   readonly set?: readonly string[] | undefined
   readonly url?: string | undefined
+  readonly fallbackUrl?: string | undefined
   readonly network?: string | undefined
   readonly log?: Logger
   /**
@@ -81,6 +82,7 @@ export async function openAuthority(request: AuthorityRequest): Promise<OpenAuth
     path,
     keys,
     url,
+    fallbackUrl: request.fallbackUrl,
     network,
     members,
     http,

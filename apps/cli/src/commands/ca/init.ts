@@ -145,6 +145,7 @@ export const caInit = defineCommand({
       provider,
       isSealed,
     }
+    const unaddressed = isShared ? 'certificates' : 'certificates from "myelin ca issue"'
     output.result(document, () => [
       ...alignColumns([
         ['issuer', document.issuer],
@@ -155,7 +156,7 @@ export const caInit = defineCommand({
         ['keys', provider === 'file' ? `${home} (${isSealed ? sealed : open})` : provider],
         [
           'address',
-          url ?? 'none; certificates will not say where to check revocation. Set it with --url.',
+          url ?? `none; ${unaddressed} will not say where to check revocation. Set it with --url.`,
         ],
       ]),
       '',

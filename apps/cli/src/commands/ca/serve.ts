@@ -3,7 +3,19 @@
 import { once } from 'node:events'
 import { alignColumns, defineCommand, usageError } from '@myelin/command'
 import { grantSourceOf } from '../../authority/authority-grants.ts'
-import { authorityOptions, openAuthority } from '../../authority/authority-home.ts'
+import {
+  authorityHomeByDefault,
+  authorityOptions,
+  openAuthority,
+} from '../../authority/authority-home.ts'
+import {
+  listenAddress,
+  ownUrl,
+  rememberAddresses,
+  serverAddresses,
+  statedAddresses,
+  urlHost,
+} from '../../authority/server-addresses.ts'
 
 export const caServe = defineCommand({
   name: 'ca serve',
@@ -11,18 +23,19 @@ export const caServe = defineCommand({
   summary: 'Serve revocation lists, OCSP, the trust bundle and enrolment.',
   details: [
     'Plain HTTP serves what is signed and public. HTTPS serves enrolment with join tokens, and renewal; the authority issues its certificate.',
+    'Without --http, --https, --host and --trusted-proxy, it takes those of its last start. It refuses to start if agents could not reach it at the address in their certificates.',
     'While it runs, it renews revocation lists and issuers before they expire. You can run other "myelin ca" commands at the same time; what they revoke is served at once.',
   ],
   options: {
     http: {
       kind: 'text',
       value: 'HOST:PORT',
-      describes: 'Address for plain HTTP (default 127.0.0.1:8080).',
+      describes: 'Address for plain HTTP (default: that of "ca init --url", or 127.0.0.1:8080).',
     },
     https: {
       kind: 'text',
       value: 'HOST:PORT',
-      describes: 'Address for HTTPS (default 127.0.0.1:8443).',
+      describes: 'Address for HTTPS (default: port 8443, on loopback only if plain HTTP is).',
     },
     metrics: {
       kind: 'text',
@@ -33,7 +46,8 @@ export const caServe = defineCommand({
       kind: 'text',
       value: 'HOST',
       repeats: true,
-      describes: 'Host name or address of the HTTPS server (default localhost, 127.0.0.1).',
+      describes:
+        'Host name or address of the HTTPS server (default: that of "ca init --url", localhost, 127.0.0.1).',
     },
     'trusted-proxy': {
       kind: 'text',
@@ -56,11 +70,9 @@ export const caServe = defineCommand({
     'myelin ca serve --http 0.0.0.0:80 --https 0.0.0.0:8443 --host ca.example.org',
   ],
   run: async ({ options, environment, output, signal }) => {
-    const http = listenAddress('http', options.http ?? '127.0.0.1:8080')
-    const https = listenAddress('https', options.https ?? '127.0.0.1:8443')
-    const hosts = options.host.length > 0 ? options.host : ['localhost', '127.0.0.1']
+    const stated = await statedAddresses(options.ca ?? authorityHomeByDefault, options)
     const { addressList } = await import('@myelin/transport/web-callers')
-    const isTrustedProxy = addressList('--trusted-proxy', options['trusted-proxy'])
+    const isTrustedProxy = addressList('--trusted-proxy', stated['trusted-proxy'])
     const grants = await grantSourceOf(options, environment)
     const { AuthorityServer, useGrants } = await import('@myelin/authority')
     const { hostName } = await import('@myelin/identity/x509')
@@ -76,8 +88,14 @@ export const caServe = defineCommand({
       log,
       holdsAudit: true,
       mayLag: true,
+      fallbackUrl: ownUrl(stated),
     })
     const { authority, home, audit } = opened
+    const { http, https, hosts } = await serverAddresses(stated, authority.url)
+    if (authority.url === undefined && authority.parts.members === undefined && http.port !== 0)
+      throw usageError(
+        `agents at ${hosts.join(', ')} could not fetch revocation lists from loopback; pass --http 0.0.0.0:${http.port}`,
+      )
     if (options.grants !== undefined) await useGrants(authority, grants)
     await using server = await AuthorityServer.start({
       authority,
@@ -87,11 +105,12 @@ export const caServe = defineCommand({
       isTrustedProxy,
       issuesCredentials: options.credentials,
     })
+    await rememberAddresses(home, stated)
     const [httpPort = 0, httpsPort = 0] = server.ports
     const document = {
       authority: home,
-      http: `http://${shown(http.host)}:${httpPort}`,
-      https: `https://${shown(https.host)}:${httpsPort}`,
+      http: `http://${urlHost(http.host)}:${httpPort}`,
+      https: `https://${urlHost(https.host)}:${httpsPort}`,
       url: authority.url ?? null,
       audit: audit && { file: audit.file, signer: audit.signer },
     }
@@ -111,16 +130,3 @@ export const caServe = defineCommand({
     return 0
   },
 })
-
-function listenAddress(name: string, text: string): { host: string; port: number } {
-  const [, host = '', port = ''] =
-    /^(?:\[([0-9a-f:]+)\]|([^:\s]+)):(\d{1,5})$/i
-      .exec(text)
-      ?.filter((part) => part !== undefined) ?? []
-  if (host !== '' && Number(port) <= 65_535) return { host, port: Number(port) }
-  throw usageError(
-    `--${name} ${JSON.stringify(text.slice(0, 80))} is not an address; write HOST:PORT, such as 127.0.0.1:8080`,
-  )
-}
-
-const shown = (host: string): string => (host.includes(':') ? `[${host}]` : host)
