@@ -52,5 +52,8 @@ test('a withdrawn token of an authority gets no certificate', slow, async () => 
   await json(`ca token --withdraw ${id}`)
   assert.match((await run('ca enrol lost --name lost')).stderr, /token_unknown/)
   await json('ca enrol kept --name kept')
+  writeFileSync(join(cwd, 'spare'), (await json(`ca token kept --at https://${at}`)).token)
+  assert.equal((await json('ca revoke kept --reason keyCompromise')).withdrawn, 1)
+  assert.match((await run('ca enrol spare --name spare')).stderr, /token_unknown/)
   assert.deepEqual((await json('ca token --list')).tokens, [])
 })

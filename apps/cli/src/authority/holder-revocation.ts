@@ -12,6 +12,18 @@ interface Revocation {
 
 type Outcome = PromiseSettledResult<Awaited<ReturnType<CertificateAuthority['revoke']>>>
 
+/** Resolves with the number of unused tokens for this name. One that supersedes a certificate stays. */
+export async function withdrawTokens(
+  { tokens }: CertificateAuthority,
+  name: string,
+  reason: RevocationReason,
+): Promise<number> {
+  const unused = reason === 'superseded' ? [] : tokens.list().filter((one) => one.name === name)
+  let count = 0
+  for (const { id } of unused) if (await tokens.withdraw(id)) count += 1
+  return count
+}
+
 /**
  * Goes on until the name has no valid certificate that was not tried. A revoked certificate cannot
  * be renewed, so no renewal follows then.

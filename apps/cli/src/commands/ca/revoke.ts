@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { CliError, defineCommand, usageError } from '@myelin/command'
 import { serialNumberFrom } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
-import { revokeWithRenewals } from '../../authority/holder-revocation.ts'
+import { revokeWithRenewals, withdrawTokens } from '../../authority/holder-revocation.ts'
 import { revokeIssuer } from '../../authority/issuer-revocation.ts'
 
 /** The reasons for which a certificate is revoked for good. */
@@ -25,7 +25,7 @@ export const caRevoke = defineCommand({
   summary: 'Revoke a certificate, or distrust an issuer and all it signed.',
   details: [
     'The command ends when a new revocation list names the certificate. A running "myelin ca serve" sends that list at once to all agents that follow it.',
-    'The name of an agent revokes all its certificates. After a renewal there are several, and a thief of the key may have renewed it too.',
+    'The name of an agent revokes all its certificates, and withdraws its unused tokens. After a renewal there are several, and a thief of the key may have renewed it too.',
     'To distrust an issuer, give its label, such as europe-1. It signs nothing more, its own certificate is revoked, and the next trust bundle names its key. A successor is created first, and the command says beforehand if that is not possible.',
   ],
   options: {
@@ -67,12 +67,19 @@ export const caRevoke = defineCommand({
       await revokeIssuer(opened, word, { options, output })
       return 0
     }
+    // This comes first, so that no certificate from such a token escapes.
+    const withdrawn = await withdrawTokens(authority, word, reason)
+    if (withdrawn > 0 && !output.isJson) output.note(`unused tokens withdrawn: ${withdrawn}`)
     const held = authority.validCertificatesOf(word).map(({ serialNumber }) => serialNumber)
     const isSerial = /^[0-9a-f]{8,40}$/i.test(word)
     if (held.length === 0 && !isSerial && !existsSync(word)) {
       if (await authority.recovery.exclude(word, reason)) {
         const says = `the certificates of ${word} have expired, and no recovery will renew them`
-        output.result({ reason, revoked: [], excluded: word }, () => [says])
+        output.result({ reason, revoked: [], excluded: word, withdrawn }, () => [says])
+        return 0
+      }
+      if (withdrawn > 0) {
+        output.result({ reason, revoked: [], withdrawn }, () => [`${word} has no certificate`])
         return 0
       }
       const fact = `there is no valid certificate for ${JSON.stringify(word.slice(0, 80))}, and no file of this name`
@@ -114,7 +121,7 @@ export const caRevoke = defineCommand({
         ...(isKept && { keptReason }),
       })
     }
-    output.result({ reason, revoked }, () =>
+    output.result({ reason, revoked, withdrawn }, () =>
       revoked.map(
         ({ serialNumber, issuer, list, keptReason }) =>
           `${serialNumber} is revoked, and list ${list} of ${issuer} says so${keptReason ? `; it was revoked before, and keeps the reason ${keptReason}` : ''}`,
