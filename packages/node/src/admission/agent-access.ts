@@ -273,9 +273,9 @@ export class AgentAccess {
    * Shuts an agent out until an operator lets it in again. No pass, token, certificate or loan
    * outweighs that. Resolves when it is on disk.
    */
-  async shutOut(agent: AgentId): Promise<void> {
+  async shutOut(agent: AgentId, reason: string = removalReason): Promise<void> {
     this.guard.endLoans(agent)
-    if (this.guard.restraints.put(agent, 'block', undefined, removalReason) === undefined) {
+    if (this.guard.restraints.put(agent, 'block', undefined, reason) === undefined) {
       const message =
         'too many agents are shut out; to make room, lift one with: myelin policy lift AGENT'
       throw new NodeError('NODE_PEER', message, { kind: 'usage' })

@@ -71,6 +71,7 @@ export class PeerJudge {
   readonly #keys: PostQuantumCheck
   readonly #kept: JudgementCache
   readonly #previews: JudgementCache
+  readonly #secretWatchers = new Set<(agent: AgentId, secret: Uint8Array) => void>()
 
   constructor(parts: PeerJudgeParts) {
     this.#parts = parts
@@ -107,6 +108,12 @@ export class PeerJudge {
     return decided instanceof Promise
       ? decided.then((admission) => audit.session(candidate, admission))
       : audit.session(candidate, decided)
+  }
+
+  /** Calls `shown` for each valid join token in a handshake. It may lift a block before the decision. */
+  watchJoinSecrets(shown: (agent: AgentId, secret: Uint8Array) => void): Disposable {
+    this.#secretWatchers.add(shown)
+    return { [Symbol.dispose]: () => void this.#secretWatchers.delete(shown) }
   }
 
   takeToken(agent: AgentId, token: Uint8Array): Promise<Result<unknown, string>> {
@@ -351,6 +358,7 @@ export class PeerJudge {
     const secret = token !== undefined && isJoinSecret(token) ? token : undefined
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
     const ticket = secret && tokens.look(secret, clock.wallMs())
+    if (secret && ticket?.ok) for (const shown of this.#secretWatchers) shown(agent, secret)
     const known = factsOf(this.#parts, { agent, record: peer, credentials, isPresent: true })
     const invited = ticket?.ok ? ({ by: 'token', roles: ticket.value.roles } as const) : undefined
     const tokenFault = faultOf(ticket) ?? faultOf(lent)

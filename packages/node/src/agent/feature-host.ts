@@ -17,6 +17,7 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { httpRules } from '../configuration/http-rules.ts'
 import type { AgentCore } from '../core.ts'
+import type { AgentFeatures } from '../features/agent-features.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { SharedHost } from '../features/slot.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
@@ -73,6 +74,7 @@ export interface AgentState {
 interface HostingAgent extends AgentCore {
   readonly mesh: AgentMesh | undefined
   readonly relay: AgentRelay | undefined
+  readonly features: Pick<AgentFeatures, 'forgetPeer'>
 }
 
 export function featureHost(agent: HostingAgent, state: AgentState): SharedHost {
@@ -108,6 +110,14 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       await access.postQuantum.pins.remove(peer)
       await agent.fabric.disconnect(peer)
       await state.memory.forget(peer)
+    },
+    watchJoinSecrets: access.judge.watchJoinSecrets.bind(access.judge),
+    shutOut: (peer: AgentId, reason: string) => access.shutOut(peer, reason),
+    forgetPeer: async (peer: AgentId) => {
+      const { remaining, unchecked } = await agent.features.forgetPeer(peer)
+      const left = [...remaining, ...unchecked].map(({ kind }) => kind)
+      const mend = `myelin trust remove ${peer}`
+      if (left.length > 0) logger.log('warn', 'removal-incomplete', { left: left.join(), mend })
     },
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     previewPeer: (peer: AgentId) => {

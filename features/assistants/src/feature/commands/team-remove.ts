@@ -11,7 +11,7 @@ export const teamRemove = define({
   name: 'team remove',
   summary: 'Shut a colleague out of all your machines.',
   details: [
-    'Their sessions and leases end, and their unread letters are deleted. A machine of yours that is away follows when it next meets one that knows. A new invitation lets the colleague in again.',
+    'Their sessions, leases, roles, shares and memberships end, and their unread letters are deleted. A machine of yours that is away follows when it next meets one that knows. A new invitation lets the colleague in again, without the further roles.',
   ],
   options: {},
   operands: {

@@ -90,6 +90,7 @@ export async function openAssistants(
     route: (to, from, refusers) => team.links.route(to, from, refusers),
     health: () => [...machineLines(database, clock.wallMs()), ...team.health()],
     forgetPeer: async (peer, options) => {
+      if (team.removals.isForgetting(peer)) return { remaining: [], unchecked: [] }
       const note = machine.forget(peer, options)
       const ended = note === undefined ? [] : [{ kind: 'work of assistants', note }]
       const { remaining, ...inTeam } = await team.forget(peer)

@@ -110,6 +110,8 @@ export async function join(
   requireRole(parts)
   joining.add(issuer)
   try {
+    // That lifts the block of a machine that was removed.
+    await follow()
     const news = await call(parts, invitation, signal)
     const [sender, own] = [exchange.senderOf(issuer, news), await exchange.own()]
     if (sender.owner !== invitation.owner)

@@ -18,6 +18,12 @@ export interface TeamCore {
     readonly lifetimeMs?: number | undefined
   }): Promise<string>
   withdrawJoinToken(id: string): Promise<boolean>
+  /** Calls `shown` with the secret of each valid join token in a handshake, before the decision on its holder. */
+  watchJoinSecrets(shown: (peer: AgentId, secret: Uint8Array) => void): Disposable
+  /** Blocks a peer, and ends the rights that were lent to it or by it. Resolves when that is on disk. */
+  shutOut(peer: AgentId, reason: string): Promise<void>
+  /** Ends the part of a removed peer in every feature. Never rejects. */
+  forgetPeer(peer: AgentId): Promise<void>
   /** Trusts the issuer and connects to it. If that fails, the issuer has the trust that it had. */
   useJoinToken(
     token: string,

@@ -15,6 +15,7 @@ import { type InvitationParts, invite, join, welcome, withdraw } from './team-in
 import { TeamLinks } from './team-links.ts'
 import { requireOwnerName, type TeamNews, teamNewsType } from './team-news.ts'
 import type { TeamParts } from './team-parts.ts'
+import { TeamRemovals } from './team-removals.ts'
 import { colleaguesOf, memberOf, removalParts, teamLines } from './team-report.ts'
 
 /** What a team needs of the assistants of this machine. */
@@ -33,6 +34,7 @@ const soonMs = 50
 
 export class Team implements MachineTeam, AsyncDisposable {
   readonly links: TeamLinks
+  readonly removals: TeamRemovals
   readonly #parts: InvitationParts
   readonly #opened = new DisposableStack()
   /** Machines that did not let this one in when it last called. */
@@ -44,9 +46,12 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   constructor(parts: TeamParts) {
     this.links = this.#opened.use(new TeamLinks(parts))
+    const { joining } = this.links
+    const state = () => parts.book.state
+    this.removals = this.#opened.use(new TeamRemovals({ ...parts, state, joining }))
     const follow = () => this.#follow()
     const exchange = new TeamExchange({ ...parts, follow, sideOf: (host) => this.#sideOf(host) })
-    this.#parts = { ...parts, exchange, follow, joining: this.links.joining }
+    this.#parts = { ...parts, exchange, follow, joining }
   }
 
   async open(desk: TeamDesk): Promise<void> {
@@ -135,6 +140,7 @@ export class Team implements MachineTeam, AsyncDisposable {
       return before !== undefined && state.decide({ ...before, isAccepted, atMs })
     })
     if (isKnown) await this.#follow()
+    await this.removals.settled()
     return isKnown
   }
 
@@ -216,6 +222,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   async #apply(): Promise<void> {
     if (this.#opened.disposed) return
     const { book, ownership } = this.#parts
+    await this.removals.follow()
     await this.#readmit()
     const { state } = book
     if (state.name !== undefined) await ownership.rename(state.name.text)

@@ -1,0 +1,124 @@
+// The removal of a colleague ends every right of their machines, whatever has given it.
+
+import assert from 'node:assert/strict'
+import { type TestContext, test } from 'node:test'
+import { eventually } from '@myelin/testkit'
+import {
+  addMachine,
+  invite,
+  newOwner,
+  openMachine,
+  reopen,
+  sees,
+  shutsOut,
+  type TeamMachine,
+} from './team-scene.ts'
+
+const slow = { tags: ['slow'] }
+const refused = { code: 'SESSION_NOT_TRUSTED' }
+
+/** Anna's laptop and server, at which Ben's pc is a member too. */
+async function openTeam(t: TestContext) {
+  const laptop = await openMachine(t, 'laptop', newOwner())
+  const server = await addMachine(t, 'server', laptop)
+  const pc = await openMachine(t, 'pc', newOwner())
+  const ben = await invite(laptop, pc)
+  await sees(pc, server)
+  for (const one of [laptop, server]) await makeMember(one, pc)
+  return { laptop, server, pc, ben }
+}
+
+function makeMember(at: TeamMachine, { agent }: TeamMachine): Promise<void> {
+  // The clocks of two machines differ.
+  const addedMs = Date.now() + 60_000
+  return at.agent.trust.add({ agent: agent.id, roles: ['member', 'assistants-only'], addedMs })
+}
+
+async function call({ agent }: TeamMachine, to: TeamMachine): Promise<void> {
+  await eventually(() => agent.peers().every((peer) => peer.agent !== to.agent.id))
+  await agent.connect(to.agent.addresses[0] ?? '')
+}
+
+test(
+  'further roles end with the colleague, on all machines and after a restart',
+  slow,
+  async (t) => {
+    const { laptop, server, pc, ben } = await openTeam(t)
+    await laptop.human.decide(ben, false)
+    assert.equal(laptop.agent.trust.get(pc.agent.id), undefined)
+    for (const one of [laptop, server]) await shutsOut(one, pc)
+    const again = await reopen(t, server)
+    assert.ok(again.agent.security.access.isRemoved(pc.agent.id))
+    assert.equal(again.agent.trust.get(pc.agent.id), undefined)
+  },
+)
+
+test('further roles end with the removal of one machine, on all machines', slow, async (t) => {
+  const { laptop, server, pc } = await openTeam(t)
+  await laptop.agent.trust.remove(pc.agent.id)
+  await laptop.agent.features.forgetPeer(pc.agent.id)
+  await shutsOut(server, pc)
+})
+
+test(
+  'neither a join token nor an invitation from before lets the colleague back',
+  slow,
+  async (t) => {
+    const { laptop, pc, ben } = await openTeam(t)
+    const token = await laptop.agent.invite({ roles: ['member'] })
+    const invitation = await laptop.team.invite()
+    await laptop.human.decide(ben, false)
+    await shutsOut(laptop, pc)
+    await eventually(() => pc.agent.peers().every(({ agent }) => agent !== laptop.agent.id))
+    await assert.rejects(pc.agent.join(token))
+    await assert.rejects(pc.team.join(invitation.token))
+    assert.equal(laptop.agent.trust.get(pc.agent.id), undefined)
+    assert.equal(laptop.agent.security.access.judge.of(pc.agent.id).isAdmitted, false)
+  },
+)
+
+test('the memberships of the colleague end', slow, async (t) => {
+  const { laptop, pc, ben } = await openTeam(t)
+  await makeMember(pc, laptop)
+  const group = await laptop.agent.group.create('shop', {})
+  await eventually(() =>
+    group.invite(pc.agent.id).then(
+      () => true,
+      () => false,
+    ),
+  )
+  await eventually(async () => (await pc.agent.group.invitations()).length > 0)
+  await pc.agent.group.join('shop')
+  await laptop.human.decide(ben, false)
+  assert.equal(group.members.length, 1)
+})
+
+test('a new invitation of either side brings back the narrow role alone', slow, async (t) => {
+  const { laptop, server, pc, ben } = await openTeam(t)
+  for (const [host, guest] of [
+    [laptop, pc],
+    [pc, laptop],
+  ] as const) {
+    await laptop.human.decide(ben, false)
+    for (const one of [laptop, server]) await shutsOut(one, pc)
+    await invite(host, guest)
+    for (const { agent } of [laptop, server]) {
+      const entry = await eventually(() => agent.trust.get(pc.agent.id))
+      assert.deepEqual(entry.roles, ['assistants-only'])
+    }
+  }
+})
+
+test('an operator can trust one machine of a removed colleague again', slow, async (t) => {
+  const { laptop, pc, ben } = await openTeam(t)
+  await laptop.human.decide(ben, false)
+  await shutsOut(laptop, pc)
+  await eventually(() =>
+    call(pc, laptop)
+      .then(String, ({ code }) => code)
+      .then((code) => code === refused.code),
+  )
+  await laptop.agent.trust.add({ agent: pc.agent.id, roles: ['observer'] })
+  const again = await reopen(t, laptop)
+  assert.deepEqual(again.agent.security.access.judge.grantOf(pc.agent.id)?.roles, ['observer'])
+})
