@@ -78,6 +78,11 @@ export class MeshTrust implements Disposable {
     return pass !== undefined && this.key.check(agent, pass, this.#parts.clock.wallMs()).ok
   }
 
+  /** Whether the record has a pass of this mesh, even one that has expired. */
+  wasMember({ agent, pass }: PeerRecord): boolean {
+    return pass !== undefined && this.key.check(agent, pass, 0).ok
+  }
+
   /** Trusts an agent that has proved that this is its record, if its pass is valid. */
   admit({ agent, pass }: PeerRecord): void {
     if (pass === undefined) return

@@ -295,6 +295,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
       access,
       clock,
       configuration,
+      meshTrust,
       home: { trust },
     } = this.#state
     const { discovery, mesh } = configuration
@@ -306,6 +307,15 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
       mayBeTrusted: (id) =>
         (access.admitsUnknown || trust.get(id) !== undefined || this.fabric.isConnected(id)) &&
         !access.isRemoved(id),
+      isRemoved: (id) =>
+        access.isRemoved(id) || (access.judge.isShut(id) && !access.guard.isBlocked(id)),
+      isOutsider: (id) => {
+        const source = trust.get(id)?.source
+        if (meshTrust === undefined || source === 'mesh') return meshTrust === undefined
+        const record = this.fabric.known(id)?.record
+        // A member of a large mesh may be known by nothing but its claim.
+        return record === undefined ? source !== undefined : !meshTrust.wasMember(record)
+      },
       isDiscovering: () => searches || trust.list().some(({ swarm }) => swarm === 'host'),
     })
   }

@@ -1,8 +1,8 @@
 // Decides which agent a name stands for (docs/concepts/connections.md#names).
 //
 // A name that the operator gave stands for its key alone. Any other is a claim. Of several claimants,
-// the one that has held the name here keeps it until it is known to be gone, and only an agent that is
-// trusted as far can follow it.
+// the one that has held the name here keeps it until it is removed. Only within the own mesh does a name
+// pass on when its holder is known to be gone, and only to an agent that is trusted as far.
 
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
@@ -15,6 +15,10 @@ export interface NameClaimParts {
   readonly trust: TrustStore
   /** False if no handshake with the agent can succeed. */
   mayBeTrusted(agent: AgentId): boolean
+  /** Whether the agent is known not to be of this agent's mesh, so it may belong to another person. */
+  isOutsider(agent: AgentId): boolean
+  /** Whether the agent was removed, or its certificate revoked. */
+  isRemoved(agent: AgentId): boolean
   /** Whether a call to the agent has just found nobody. */
   isUnreachable(agent: AgentId): boolean
 }
@@ -23,6 +27,8 @@ interface Holder {
   agent: AgentId
   /** Its trust when it was last called, which counts also after that has ended. */
   entry: TrustEntry | undefined
+  /** Whether it was one when it was last called. */
+  isOutsider: boolean
   /** Those that held the name before. One may only have seemed to be gone. */
   earlier: readonly AgentId[]
 }
@@ -63,18 +69,28 @@ export class NameClaims {
   candidates(name: string): AgentId[] {
     const given = this.#given(name)
     if (given.length > 0) return given
-    const { agent: holder, entry, earlier = [] } = this.#holders.peek(agentNameText(name)) ?? {}
+    const { trust, isOutsider, isRemoved, mayBeTrusted } = this.#parts
+    const held = this.#holders.peek(agentNameText(name))
+    const { agent: holder, entry, earlier = [] } = held ?? {}
     if (holder !== undefined && this.#isConnectedAs(holder, name))
       return [holder, ...earlier.filter((one) => this.#isConnectedAs(one, name))]
+    const isReleased = (one: AgentId) =>
+      isRemoved(one) || (held?.isOutsider === true && entry !== undefined && !trust.get(one))
+    const keeper = holder === undefined || isReleased(holder) ? undefined : holder
+    if (keeper !== undefined && held?.isOutsider) return [keeper]
     const all = this.claimants(name)
-    const trusted = all.filter((one) => this.#parts.mayBeTrusted(one))
+    const trusted = all.filter(
+      (one) => mayBeTrusted(one) && (one === holder ? one === keeper : !isRemoved(one)),
+    )
     if (trusted.length === 0) return all
     const living = trusted.filter((one) => !this.#isGone(one))
     const left = living.length > 0 ? living : trusted
     if (holder !== undefined && left.includes(holder)) return [holder]
-    const { trust } = this.#parts
     const before = [...trusted.map((one) => trust.get(one)), ...(entry ? [entry] : [])]
-    const mayFollow = (next: AgentId) => before.every((one) => isTrustedAs(trust.get(next), one))
+    const rivals = new Set([...trusted, ...(keeper ? [keeper] : [])])
+    const mayFollow = (next: AgentId) =>
+      (rivals.size === 1 || !rivals.values().some(isOutsider)) &&
+      before.every((one) => isTrustedAs(trust.get(next), one))
     if (left.length > 1 || left.every(mayFollow)) return left
     return [...new Set([...trusted, ...(holder ? [holder] : [])])]
   }
@@ -135,12 +151,15 @@ export class NameClaims {
 
   #hold(name: string, agent: AgentId): void {
     const entry = this.#parts.trust.get(agent)
-    const holder = this.#holders.take(agentNameText(name), () => ({ agent, entry, earlier: [] }))
+    const isOutsider = this.#parts.isOutsider(agent)
+    const first = () => ({ agent, entry, isOutsider, earlier: [] })
+    const holder = this.#holders.take(agentNameText(name), first)
     if (holder.agent !== agent)
       holder.earlier = [...holder.earlier.filter((one) => one !== agent), holder.agent].slice(
         -earlierHoldersMax,
       )
     holder.agent = agent
+    holder.isOutsider = isOutsider
     holder.entry = entry ?? holder.entry
   }
 }

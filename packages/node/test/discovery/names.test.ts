@@ -2,24 +2,28 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { memoryStore, systemRandom } from '@myelin/base/system'
+import { MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, localControl } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 
 async function scene(settings: CreateAgentOptions = {}) {
   const simulation = new Simulation({ seed: 1 })
   const complete = <Value>(work: Promise<Value>) => simulation.complete(work, 120_000, 'the call')
-  const boot = (host: string, name: string) => {
+  const boot = (host: string, name: string, own: CreateAgentOptions = {}) => {
     const { clock, random, transports } = simulation.host(host).ports
     const listen = [`/memory/${host}.1`]
-    return complete(createAgent({ name, listen, clock, random, transports, ...settings }))
+    return complete(createAgent({ name, listen, clock, random, transports, ...settings, ...own }))
   }
-  const caller = await boot('caller', 'caller')
-  const heard: unknown[] = []
+  const store = memoryStore()
+  const caller = await boot('caller', 'caller', { store })
+  const received: unknown[] = []
   /** Starts an agent with the name `service`, which answers with its host. */
-  const start = async (host: string, roles = ['member']) => {
-    const agent = await boot(host, 'service')
-    agent.handle('json', ({ payload }) => heard.push(payload) && host)
-    await complete(agent.join(await complete(caller.invite({ roles }))))
+  const start = async (host: string, roles = ['member'], own: CreateAgentOptions = {}) => {
+    const agent = await boot(host, 'service', own)
+    agent.handle('json', ({ payload }) => received.push(payload) && host)
+    if ((own.mesh ?? settings.mesh)?.key) await complete(agent.connect(caller.addresses[0] ?? ''))
+    else await complete(agent.join(await complete(caller.invite({ roles })), { roles: ['member'] }))
     if (host !== 'just-joined') await simulation.advance(20)
     return agent
   }
@@ -32,12 +36,54 @@ async function scene(settings: CreateAgentOptions = {}) {
       Promise.allSettled(caller.peers().map(({ agent }) => caller.sessions.ping(agent))),
     )
   }
-  return { simulation, complete, boot, caller, heard, start, ask, crash }
+  return { simulation, complete, boot, store, caller, received, start, ask, crash }
 }
 
 const inMesh = { mesh: { isOn: true } }
 
-for (const [where, settings] of Object.entries({ 'in a mesh': inMesh, 'among invited agents': {} }))
+const key = MeshKey.generate(systemRandom).toText()
+const withKey = { mesh: { key, admission: 'accept' } } as const
+const inOwnMesh = { mesh: { ...withKey.mesh, isOn: true } }
+
+for (const [where, settings] of Object.entries({ 'in a mesh': inMesh, 'without a mesh': {} }))
+  test(`an invited agent keeps its name until it is removed, ${where}`, async () => {
+    const { complete, caller, received, start, ask, crash } = await scene(settings)
+    const first = await start('first')
+    assert.equal(await ask(), 'first')
+    await start('second')
+    await crash('first')
+    await assert.rejects(ask(), { code: /^TRANSPORT_|^FABRIC_UNREACHABLE/ })
+    assert.equal(received.length, 1)
+    await complete(caller.trust.remove(first.id))
+    assert.equal(await ask(), 'second')
+  })
+
+test('an invited agent keeps its name over a restart of the caller, also if it does not listen', async () => {
+  const { simulation, complete, boot, store, caller, received, start } = await scene()
+  await complete((await start('first', ['member'], { listen: [] })).close())
+  await start('second')
+  await complete(caller.close())
+  await simulation.advance(100)
+  const again = await boot('caller', 'caller', { store })
+  await assert.rejects(complete(again.request('service', 'json', 0)), /several peers/)
+  assert.deepEqual(received, [])
+})
+
+for (const isInvitedFirst of [true, false])
+  test(`no name passes ${isInvitedFirst ? 'into' : 'out of'} the own mesh`, async () => {
+    const { received, start, ask, crash } = await scene(withKey)
+    const invited = (host: string) => start(host, ['member'], { mesh: {} })
+    await (isInvitedFirst ? invited : start)('first')
+    await (isInvitedFirst ? start : invited)('second')
+    await crash('first')
+    await assert.rejects(ask(), /several peers/)
+    assert.deepEqual(received, [])
+  })
+
+for (const [where, settings] of Object.entries({
+  'in a mesh': inOwnMesh,
+  'by the key alone': withKey,
+}))
   test(`a name stays with a living agent and passes on from a dead one, ${where}`, async () => {
     const { complete, caller, start, ask, crash } = await scene(settings)
     const first = await start('first')
@@ -56,7 +102,7 @@ for (const [where, settings] of Object.entries({ 'in a mesh': inMesh, 'among inv
   })
 
 test('nobody follows an agent whose name was given, and no guest follows a member', async () => {
-  const { complete, caller, heard, start, ask, crash } = await scene()
+  const { complete, caller, received, start, ask, crash } = await scene()
   const first = await start('first')
   await crash('first')
   await start('guest', ['worker'])
@@ -65,11 +111,11 @@ test('nobody follows an agent whose name was given, and no guest follows a membe
   await complete(caller.trust.add({ ...given, source: 'manual' }))
   await start('second')
   await assert.rejects(ask(), { code: /^TRANSPORT_/ })
-  assert.deepEqual(heard, [])
+  assert.deepEqual(received, [])
 })
 
 test('calls wait for an agent that starts later, and keep their order', async () => {
-  const { simulation, complete, caller, heard, start } = await scene(inMesh)
+  const { simulation, complete, caller, received, start } = await scene(inMesh)
   const control = localControl({ agent: caller, clock: simulation.host('caller').ports.clock })
   const calls: Promise<unknown>[] = [
     ...[1, 2, 3].map((count) => caller.send('service', 'json', count)),
@@ -83,7 +129,7 @@ test('calls wait for an agent that starts later, and keep their order', async ()
   await start('late')
   await complete(Promise.all([...calls, caller.send('service', 'json', 5)]))
   assert.deepEqual(
-    heard.filter((one) => typeof one === 'number'),
+    received.filter((one) => typeof one === 'number'),
     [1, 2, 3, 4, 5],
   )
 })
@@ -119,7 +165,7 @@ test('an agent can be called by its name as soon as its join has resolved', asyn
 })
 
 test('an agent that only seemed to be gone is not passed over when it is back', async () => {
-  const { simulation, complete, caller, start, ask } = await scene()
+  const { simulation, complete, caller, start, ask } = await scene(withKey)
   const first = await start('first')
   await ask()
   await start('second')
