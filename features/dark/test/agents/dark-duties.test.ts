@@ -1,13 +1,13 @@
 // The callers of dark domains across restores and removals, and the health and end of domains.
 
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { darkDomains } from '@myelin/dark/feature'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
+import { folderOf } from '@myelin/fixtures/folders'
 import {
   confirmRestore,
   createAgent,
@@ -19,12 +19,6 @@ import {
 
 const slow = { tags: ['slow'] }
 const office = { name: 'office', isPrivate: true }
-
-function folderOf(t: TestContext): string {
-  const root = mkdtempSync(join(tmpdir(), 'myelin-dark-'))
-  t.after(() => rmSync(root, { recursive: true }))
-  return root
-}
 
 test(
   'a restore lets no caller in until the owner confirms it, and repeats no key',

@@ -1,13 +1,13 @@
 // What an agent remembers of the domains that it has called.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { base64urlEncode } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { encodeDarkName } from '@myelin/dark/names'
+import { folderOf } from '@myelin/fixtures/folders'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import {
   confirmRestore,
@@ -56,12 +56,6 @@ test('a domain remembers another that it has written to by its id', slow, async 
   const again = await open('fay')
   await complete(again.agent.request(me.agent.id, 'echo', Uint8Array.of(1)))
 })
-
-function folderOf(t: TestContext): string {
-  const root = mkdtempSync(join(tmpdir(), 'myelin-dark-'))
-  t.after(() => rmSync(root, { recursive: true }))
-  return root
-}
 
 function privateName(publicKey = AgentKeys.generate(systemRandom).publicKey) {
   const callerKey = systemRandom.fill(new Uint8Array(28))

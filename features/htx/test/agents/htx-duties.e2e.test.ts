@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
+import { folderOf } from '@myelin/fixtures/folders'
 import { htx } from '@myelin/htx/feature'
 import {
   confirmRestore,
@@ -20,12 +20,6 @@ import { skipWithoutTool } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
 const listen = ['/ip4/127.0.0.1/tcp/0/ws/htx']
-
-function folderOf(t: TestContext): string {
-  const root = mkdtempSync(join(tmpdir(), 'myelin-htx-'))
-  t.after(() => rmSync(root, { recursive: true }))
-  return root
-}
 
 test(
   'a connected peer has the new key after a rotation, also when it restarts',
