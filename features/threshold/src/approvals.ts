@@ -64,13 +64,13 @@ export class Approvals {
     await this.#ledger.durable()
   }
 
-  /** Forgets the requests and approvals of all recoveries. */
+  /** Forgets the requests and approvals of all recoveries and grace periods. */
   endRecovery(): void {
     const { approvals } = this.#ledger.state
     for (const { id, request } of this.#waiting.values())
-      if (request.kind === 'recovery') this.#waiting.delete(id)
+      if (isRecovery(request)) this.#waiting.delete(id)
     for (const [id, { request }] of Object.entries(approvals)) {
-      if (request.kind !== 'recovery') continue
+      if (!isRecovery(request)) continue
       delete approvals[id]
       this.#ledger.changed()
     }
@@ -106,4 +106,8 @@ export class Approvals {
     }
     this.#ledger.changed()
   }
+}
+
+function isRecovery({ kind }: { readonly kind: string }): boolean {
+  return kind === 'recovery' || kind === 'grace'
 }

@@ -26,6 +26,7 @@ import {
   makeCertificate,
   modernAlgorithms,
   myelinOids,
+  nameText,
 } from '@myelin/identity/x509'
 import { bytesOf } from './forms.ts'
 import type { Ledger, SharedKey } from './ledger.ts'
@@ -124,17 +125,24 @@ async function judgeRenewal(asked: Case, certificate: Certificate): Promise<void
   const isRevoked = (serial: string | undefined) =>
     ledger.state.revocations.some(({ serialNumber }) => serialNumber === serial)
   const isDistrusted = ledger.state.distrusted.includes(fingerprint)
-  const isRecovered = Object.values(ledger.state.approvals).some(
+  const approved = Object.values(ledger.state.approvals)
+  const subject = nameText(before.subject) || String(before.subjectAltNames?.[0]?.value ?? '')
+  const isInGrace = approved.some(
+    ({ request }) => request.kind === 'grace' && nowMs < before.notAfterMs + request.graceMs,
+  )
+  const isRecovered = approved.some(
     ({ request }) =>
       request.kind === 'recovery' &&
       !hasExpired(request, nowMs) &&
+      (request.subjects?.includes(subject) ?? true) &&
       before.notAfterMs > request.sinceMs,
   )
   insist(isRecovered || !(isDistrusted || isRevoked(signer.serialNumber)), 'issuer_distrusted')
   const statement = renewalStatement(before.encoded, certificate.publicKey)
   const isProven = publicKeyFrom(before.publicKey)?.isSignature(bytesOf(grounds.proof), statement)
   insist(isProven, 'renewal_unproven')
-  if (nowMs >= before.notAfterMs && !isRecovered) throw new Refusal('certificate_expired')
+  if (nowMs >= before.notAfterMs && !isRecovered && !isInGrace)
+    throw new Refusal('certificate_expired')
   if (isRevoked(hexEncode(before.serialNumber))) throw new Refusal('certificate_revoked')
   // The profiles of agents and clients differ only in lifetimes and names, which stay as they are.
   const isAgent = before.extendedKeyUsage?.includes(myelinOids().networkAuth)

@@ -74,7 +74,8 @@ const requestForm = byKind<MemberRequest>({
     ...quorum,
     before: record({ id: hash, charter: byKind({ authority: charter }), sharing }),
   },
-  recovery: { sinceMs: count, expiresMs: count },
+  recovery: { sinceMs: count, expiresMs: count, subjects: optional(listOf(text, altNamesMax)) },
+  grace: { graceMs: whole(1, tokenLifetimeMsMax) },
   issuer: { family, settings },
   token: { ...once, grant },
   certificate: { ...once, grant, key: hash },
@@ -102,7 +103,7 @@ function isCoherent(request: MemberRequest): boolean {
     const { before, members, threshold } = request
     return isCoherent(before.charter) && isCoherent({ ...before.charter, members, threshold })
   }
-  if (request.kind === 'replication') return true
+  if (request.kind === 'replication' || request.kind === 'grace') return true
   if (request.kind === 'recovery') return request.sinceMs < request.expiresMs
   if (request.kind === 'issuer') {
     const { profile, parent } = request.settings
@@ -152,14 +153,25 @@ export function describe(request: MemberRequest, nameOf: (agent: string) => stri
         ...request.members.map((agent, at) => [title(agent, at), named(agent)]),
         ...leaving.map((agent) => ['leaves', named(agent)]),
         ['subject', JSON.stringify(charter.settings.subject)],
-        ['approvals', 'new members take over those of issuers, servers, recovery and replication'],
+        [
+          'approvals',
+          'new members take over those of issuers, servers, recovery, grace and replication',
+        ],
       ]
     }
     case 'recovery':
       return [
         ['asks for', 'renewals of certificates that have expired, or whose issuer is revoked'],
+        ...(request.subjects?.map((one) => ['only for', JSON.stringify(one)]) ?? [
+          ['for', 'all holders'],
+        ]),
         ['expired after', new Date(request.sinceMs).toISOString()],
         ['ends', new Date(request.expiresMs).toISOString()],
+      ]
+    case 'grace':
+      return [
+        ['asks for', 'renewals of expired certificates, until you withdraw this approval'],
+        ['expired at most', `${request.graceMs / 3_600_000} hours before`],
       ]
     case 'replication':
       return [

@@ -30,7 +30,7 @@ interface ResharingParts {
 }
 
 /** The kinds of approvals that new members take over. */
-const lastingKinds: readonly string[] = ['issuer', 'server', 'recovery', 'replication']
+const lastingKinds: readonly string[] = ['issuer', 'server', 'recovery', 'grace', 'replication']
 
 export class Resharing implements Disposable {
   readonly #parts: ResharingParts

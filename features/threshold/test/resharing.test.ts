@@ -250,6 +250,36 @@ test('a closed recovery renews nothing, and its approvals end', slow, async () =
   assert.deepEqual(approving(), [])
 })
 
+test('members renew only the holder whose recovery they have approved', slow, async () => {
+  using council = await Council.open()
+  using authority = await council.openAuthority()
+  const renew = await renewalAt(authority)
+  council.aheadMs = 3 * dayMs
+  const terms = { backMs: 10 * dayMs, forMs: dayMs }
+  const other = await authority.recovery.open({ ...terms, subjects: ['CN=other'] })
+  // The founder pretends that the approval is for all.
+  const { register } = authority.parts
+  await register.write(() => register.set('recovery', JSON.stringify(other)))
+  await assert.rejects(renew(), /certificate_expired/)
+  await register.write(() => register.set('recovery', ''))
+  await authority.recovery.open({ ...terms, subjects: authority.recovery.lapsed(0) })
+  assert.ok((await renew()).ok)
+})
+
+test('members renew within the grace period that they have approved', slow, async () => {
+  using council = await Council.open()
+  using authority = await council.openAuthority()
+  const renew = await renewalAt(authority)
+  await authority.recovery.allowGrace(3 * dayMs)
+  council.aheadMs = 3 * dayMs
+  assert.ok((await renew()).ok)
+  await authority.recovery.end()
+  // The founder pretends that it still holds.
+  const { register } = authority.parts
+  await register.write(() => register.set('grace', String(30 * dayMs)))
+  await assert.rejects(renew(), /certificate_expired/)
+})
+
 test('members renew under a lapsed issuer only while they approve a recovery', slow, async () => {
   using council = await Council.open()
   using authority = await council.openAuthority()

@@ -38,3 +38,43 @@ test('a recovery renews the last certificates of holders that were not revoked, 
   await clock.advance(dayMs)
   assert.ok(!(await renews(last)))
 })
+
+async function lapsedHolders(...names: string[]) {
+  const clock = new VirtualClock()
+  const authority = await testAuthority({ clock })
+  const newKey = () => ({ publicKey: MemoryKey.generate('ecdsa-p256').publicKey })
+  const serials = new Map<string, Uint8Array>()
+  for (const commonName of names) {
+    const request = { ...agentRequest(), ...newKey(), subject: { commonName }, lifetimeMs: dayMs }
+    const issued = await authority.issue(request)
+    assert.ok(issued.ok)
+    serials.set(commonName, issued.value.certificate.serialNumber)
+  }
+  await clock.advance(3 * dayMs)
+  const renews = async (name: string) =>
+    (await authority.renew(serials.get(name) ?? assert.fail(), newKey())).ok
+  return { clock, authority, renews }
+}
+
+test('a recovery for one name renews no other, and leaves an earlier one open', async () => {
+  const { authority, renews } = await lapsedHolders('ann', 'bob', 'eva')
+  using _ = authority
+  const { recovery } = authority
+  for (const name of ['ann', 'bob'])
+    await recovery.open({ backMs: 10 * dayMs, forMs: dayMs, subjects: recovery.subjectsOf(name) })
+  assert.deepEqual([await renews('ann'), await renews('eva')], [true, false])
+  await recovery.end()
+  assert.equal(await renews('bob'), false)
+})
+
+test('a grace period renews what has expired lately, and was neither revoked nor replaced', async () => {
+  const { clock, authority, renews } = await lapsedHolders('ann', 'late', 'eva')
+  using _ = authority
+  await authority.recovery.allowGrace(3 * dayMs)
+  await authority.recovery.exclude('eva', 'keyCompromise')
+  assert.deepEqual([await renews('ann'), await renews('eva')], [true, false])
+  await clock.advance(dayMs / 2)
+  assert.equal(await renews('ann'), false)
+  await clock.advance(dayMs)
+  assert.equal(await renews('late'), false)
+})

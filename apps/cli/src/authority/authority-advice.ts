@@ -41,11 +41,16 @@ export function* lapseTexts(
   { recovery }: CertificateAuthority,
   lapsed: readonly string[],
 ): Generator<string> {
-  const { window } = recovery
-  const covered = new Set(window === undefined ? [] : recovery.lapsed(window.sinceMs))
+  const { window, named, graceMs } = recovery
+  const grace = graceMs > 0 ? [{ sinceMs: Date.now() - graceMs, subjects: undefined }] : []
+  const covered = new Set(
+    [...(window ? [window] : []), ...named, ...grace].flatMap(({ sinceMs, subjects }) =>
+      recovery.lapsed(sinceMs).filter((one) => subjects?.includes(one) ?? true),
+    ),
+  )
   const others = lapsed.filter((subject) => !covered.has(subject))
   if (others.length > 0)
-    yield `the certificates of ${holdersText(others)} have lapsed; let them renew with "myelin ca recover", or keep one out with "myelin ca revoke NAME"`
+    yield `the certificates of ${holdersText(others)} have lapsed; let them renew with "myelin ca recover [NAME]", or keep one out with "myelin ca revoke NAME"`
   if (covered.size > 0)
     yield `${holdersText([...covered])} may renew, but did not yet; that takes the running agent and "myelin ca serve", or "myelin ca renew" for a file`
   else if (window !== undefined)

@@ -165,7 +165,7 @@ export async function renewCertificate(
     parts.members !== undefined &&
     grounds !== undefined &&
     parts.issuers.byLabel(entry.issuer)?.distrustedMs !== undefined &&
-    new Recovery(parts).window === undefined
+    new Recovery(parts).windowsOf(entry.subject).length === 0
   if (needsRecovery()) return err('issuer_distrusted')
   const before = storedCertificate(entry.certificate)
   const binding = before.extensions.get(myelinOids().agentBinding)?.value

@@ -1,5 +1,6 @@
 // Recovery: for a time that an operator sets, holders renew certificates that have expired, or whose
-// issuer is distrusted. It never brings back a holder that was revoked, nor a replaced certificate.
+// issuer is distrusted. It is for all holders or for named ones, and a grace period is one that moves with
+// the time. None brings back a holder that was revoked, nor a replaced certificate.
 
 import {
   agentOf,
@@ -21,10 +22,23 @@ export interface RecoveryWindow {
   readonly sinceMs: number
   readonly beganMs: number
   readonly expiresMs: number
+  /** The holders that may renew. Undefined for all. */
+  readonly subjects?: readonly string[] | undefined
+}
+
+interface RecoveryTerms extends Pick<RecoveryWindow, 'subjects'> {
+  readonly backMs: number
+  readonly forMs: number
 }
 
 /** The profiles whose holders renew by themselves. */
 const holderProfiles: readonly string[] = ['agent', 'spiffe', 'client']
+
+/** The settings of the register that let lapsed certificates renew. */
+const recoverySettings = ['recovery', 'named recoveries', 'recovery asked', 'grace'] as const
+
+/** In a grace period, a holder whose renewal got no answer can repeat it for this long. */
+const repeatMs = 3_600_000
 
 export class Recovery {
   readonly #parts: IssuingParts
@@ -33,18 +47,51 @@ export class Recovery {
     this.#parts = parts
   }
 
-  /** Undefined unless a recovery is open. */
+  /** Undefined unless a recovery for all holders is open. */
   get window(): RecoveryWindow | undefined {
     return this.#read('recovery')
   }
 
+  /** The open recoveries for single holders. They have a setting of their own, which earlier versions do not take for one of all. */
+  get named(): RecoveryWindow[] {
+    const { register, clock } = this.#parts
+    const all = JSON.parse(register.setting('named recoveries') || '[]') as RecoveryWindow[]
+    return all.filter(({ expiresMs }) => clock.wallMs() < expiresMs)
+  }
+
+  /** How long after its end a certificate is renewed without a recovery, in ms. */
+  get graceMs(): number {
+    return Number(this.#parts.register.setting('grace') || 0)
+  }
+
+  /** The open recoveries that are for this subject. */
+  windowsOf(subject: string): RecoveryWindow[] {
+    const { window, named } = this
+    return [...(window ? [window] : []), ...named.filter((one) => one.subjects?.includes(subject))]
+  }
+
+  /** The subjects of the holders with this name that were not revoked. */
+  subjectsOf(name: string): string[] {
+    const entries = this.#parts.register.validCertificatesOf(name, 0)
+    const own = entries.filter(({ profile }) => holderProfiles.includes(profile))
+    return [...new Set(own.map(({ subject }) => subject))].sort()
+  }
+
+  /** Lasts until `end`. Waits for the members, if there are any. */
+  async allowGrace(graceMs: number): Promise<void> {
+    const { register, members } = this.#parts
+    await members?.approveGrace(graceMs)
+    await register.write(() => register.set('grace', String(graceMs)))
+  }
+
   /** Waits for the members, if there are any. A repeated call keeps the approvals of an interrupted one. */
-  async open({ backMs, forMs }: { backMs: number; forMs: number }): Promise<RecoveryWindow> {
+  async open({ backMs, forMs, subjects }: RecoveryTerms): Promise<RecoveryWindow> {
     const { register, clock, members } = this.#parts
     const at = (beganMs: number) => ({
       sinceMs: beganMs - backMs,
       beganMs,
       expiresMs: beganMs + forMs,
+      ...(subjects && { subjects }),
     })
     const asked = this.#read('recovery asked')
     const isSame = asked && JSON.stringify(asked) === JSON.stringify(at(asked.beganMs))
@@ -52,25 +99,33 @@ export class Recovery {
     await register.write(() => register.set('recovery asked', JSON.stringify(window)))
     await members?.approveRecovery(window)
     await register.write(() => {
-      register.set('recovery', JSON.stringify(window))
+      if (subjects === undefined) register.set('recovery', JSON.stringify(window))
+      else register.set('named recoveries', JSON.stringify([...this.named, window]))
       register.set('recovery asked', '')
     })
     return window
   }
 
-  /** Closes the recovery here in any case. Resolves with the reason if members may still approve it. */
+  /** Closes all recoveries and the grace period here in any case. Resolves with the reason if members may still approve it. */
   async end(): Promise<string | undefined> {
     const { register, members } = this.#parts
     await register.write(() => {
-      register.set('recovery', '')
-      register.set('recovery asked', '')
+      for (const name of recoverySettings) register.set(name, '')
     })
     return await members?.endRecovery()
   }
 
   /** Whether a certificate may be renewed although it has lapsed. */
-  covers(entry: StoredCertificate, window = this.window): boolean {
-    if (window === undefined || entry.notAfterMs <= window.sinceMs) return false
+  covers(entry: StoredCertificate): boolean {
+    const { graceMs } = this
+    const nowMs = Math.floor(this.#parts.clock.wallMs())
+    const grace = { sinceMs: nowMs - graceMs, beganMs: nowMs - repeatMs, expiresMs: Infinity }
+    const windows = [...this.windowsOf(entry.subject), ...(graceMs > 0 ? [grace] : [])]
+    return windows.some((window) => this.#isWithin(entry, window))
+  }
+
+  #isWithin(entry: StoredCertificate, window: RecoveryWindow): boolean {
+    if (entry.notAfterMs <= window.sinceMs) return false
     if (!holderProfiles.includes(entry.profile) || entry.revokedMs !== undefined) return false
     const { register } = this.#parts
     // Revoking a name leaves out the certificates that had expired by then.
@@ -108,7 +163,7 @@ export class Recovery {
     const newest = Map.groupBy(register.validCertificatesOf(name, 0), ({ subject }) => subject)
     const entries = [...newest.values()]
       .flatMap((same) => same.slice(0, 1))
-      .filter((entry) => entry.notAfterMs <= nowMs && this.covers(entry, window))
+      .filter((entry) => entry.notAfterMs <= nowMs && this.#isWithin(entry, window))
     // That reason would leave the holder's other certificates in.
     const why = reason === 'superseded' ? 'unspecified' : reason
     await register.write(() => {

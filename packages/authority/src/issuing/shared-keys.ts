@@ -24,7 +24,12 @@ export interface SharedKeys {
     grant: Omit<IssuanceRequest, 'publicKey'>,
   ): Promise<void>
   /** Resolves when enough members have approved the renewal of lapsed certificates. */
-  approveRecovery(window: { readonly sinceMs: number; readonly expiresMs: number }): Promise<void>
+  approveRecovery(window: {
+    readonly sinceMs: number
+    readonly expiresMs: number
+    readonly subjects?: readonly string[] | undefined
+  }): Promise<void>
+  approveGrace(graceMs: number): Promise<void>
   /** Withdraws these approvals. Resolves with the reason if a member has not confirmed that. */
   endRecovery(): Promise<string | undefined>
   /** Asks the founder's agent, which may know more than the register. */

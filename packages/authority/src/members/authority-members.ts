@@ -133,11 +133,13 @@ export class AuthorityMembers implements SharedKeys {
   async approveRecovery({
     sinceMs,
     expiresMs,
-  }: {
-    sinceMs: number
-    expiresMs: number
-  }): Promise<void> {
-    await this.#approved({ kind: 'recovery', sinceMs, expiresMs })
+    subjects,
+  }: Parameters<SharedKeys['approveRecovery']>[0]): Promise<void> {
+    await this.#approved({ kind: 'recovery', sinceMs, expiresMs, ...(subjects && { subjects }) })
+  }
+
+  async approveGrace(graceMs: number): Promise<void> {
+    await this.#approved({ kind: 'grace', graceMs })
   }
 
   async endRecovery(): Promise<string | undefined> {

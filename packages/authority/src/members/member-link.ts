@@ -79,7 +79,15 @@ export type MemberRequest =
   /** A certificate for the key with this SHA-256. */
   | (Once & { readonly kind: 'certificate'; readonly grant: Grant; readonly key: string })
   /** Renewals of certificates that have expired after `sinceMs`, or whose issuer is distrusted. */
-  | { readonly kind: 'recovery'; readonly sinceMs: number; readonly expiresMs: number }
+  | {
+      readonly kind: 'recovery'
+      readonly sinceMs: number
+      readonly expiresMs: number
+      /** Only for certificates with one of these subjects. */
+      readonly subjects?: readonly string[] | undefined
+    }
+  /** Renewals of certificates that have expired no longer than this ago, at any time. */
+  | { readonly kind: 'grace'; readonly graceMs: number }
   /** Any number of certificates for the HTTPS server of the authority. */
   | { readonly kind: 'server'; readonly grant: Grant }
   /** The register in the cluster of the members, any of which may then do what the founder does. */

@@ -26,5 +26,5 @@ export function skipUsedNumbers(register: CertificateRegister): void {
   register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
   register.set('bundle', '')
   // It may have been ended since.
-  register.set('recovery', '')
+  for (const name of ['recovery', 'named recoveries', 'grace']) register.set(name, '')
 }

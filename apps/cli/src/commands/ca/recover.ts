@@ -1,6 +1,6 @@
 // myelin ca recover: lets holders renew certificates that have expired, or whose issuer is revoked.
 
-import { defineCommand, durationOption, printable, usageError } from '@myelin/command'
+import { CliError, defineCommand, durationOption, printable, usageError } from '@myelin/command'
 import { authorityOptions, authorityWords, openAuthority } from '../../authority/authority-home.ts'
 import { leafLifetimeMsMax } from '../../authority/authority-subject.ts'
 import { holdersText, recoveryBackMs } from '../../authority/lapsed-holders.ts'
@@ -11,7 +11,8 @@ export const caRecover = defineCommand({
   name: 'ca recover',
   summary: 'Let agents renew certificates that have expired, as after an outage.',
   details: [
-    'An enrolled agent then renews by itself, with the key of its last certificate, while "myelin ca serve" runs. Revoked agents stay out. To keep out another one, run "myelin ca revoke NAME" first.',
+    'An enrolled agent then renews by itself, with the key of its last certificate, while "myelin ca serve" runs. Revoked agents stay out.',
+    'With a name, only that agent may renew. With --grace, every agent may for that long after the end of its certificate, until --end.',
     'If the authority has members, a threshold of them approves. They then also renew the certificates of a revoked issuer.',
   ],
   options: {
@@ -25,17 +26,28 @@ export const caRecover = defineCommand({
       value: 'TIME',
       describes: 'How long such renewals are allowed (default 7d).',
     },
-    end: { kind: 'flag', describes: 'Allow no more such renewals.' },
+    grace: {
+      kind: 'text',
+      value: 'TIME',
+      describes: 'From now on, renew certificates for this long after their end (30d at most).',
+    },
+    end: { kind: 'flag', describes: 'End all recoveries and the grace period.' },
     ...authorityOptions,
   },
+  operands: {
+    name: { describes: 'The one agent that may renew (default: all).', optional: true },
+  },
   examples: [
-    'myelin ca recover',
+    'myelin ca recover lab-7',
+    'myelin ca recover --grace 4d',
     'myelin ca recover --since 8d --good-for 2d',
     'myelin ca recover --end',
   ],
-  run: async ({ options, environment, output, signal }) => {
-    if (options.end && (options.since ?? options['good-for']) !== undefined)
-      throw usageError('--end takes neither --since nor --good-for')
+  run: async ({ options, operands: { name }, environment, output, signal }) => {
+    const isTimed = (name ?? options.since ?? options['good-for']) !== undefined
+    if ([options.end, options.grace !== undefined, isTimed].filter(Boolean).length > 1)
+      throw usageError('--end and --grace each stand alone, without a name, --since or --good-for')
+    const graceMs = durationOption('grace', options.grace, 30 * dayMs)
     const backMs = durationOption('since', options.since, leafLifetimeMsMax) ?? recoveryBackMs
     const forMs = durationOption('good-for', options['good-for'], 30 * dayMs) ?? 7 * dayMs
     await using opened = await openAuthority({ options, environment, output, signal })
@@ -56,13 +68,27 @@ export const caRecover = defineCommand({
       return 0
     }
     authority.requireConfirmed()
-    const lapsed = authority.recovery.lapsed(Date.now() - backMs)
+    if (graceMs !== undefined) {
+      await authority.recovery.allowGrace(graceMs)
+      output.result({ graceMs }, () => [
+        `certificates are renewed for ${options.grace} after their end, until you run "myelin ca recover --end"`,
+      ])
+      return 0
+    }
+    const all = authority.recovery.lapsed(Date.now() - backMs)
+    const own = name === undefined ? undefined : authority.recovery.subjectsOf(name)
+    const lapsed = all.filter((subject) => own?.includes(subject) ?? true)
+    if (name !== undefined && lapsed.length === 0) {
+      const fact = `${JSON.stringify(name.slice(0, 80))} has no certificate that has lapsed within --since and was not revoked`
+      throw new CliError('CLI_INPUT', `${fact}; see "myelin ca show"`)
+    }
+    const subjects = own && lapsed
     if (lapsed.length > 0 && !output.isJson) output.note(`lapsed so far: ${holdersText(lapsed)}`)
-    const { sinceMs, expiresMs } = await authority.recovery.open({ backMs, forMs })
+    const { sinceMs, expiresMs } = await authority.recovery.open({ backMs, forMs, subjects })
     const [since, expires] = [sinceMs, expiresMs].map((ms) => new Date(ms).toISOString())
     const words = authorityWords(options)
     output.result({ since, expires, lapsed }, () => [
-      `until ${expires}, certificates that were valid after ${since} can be renewed`,
+      `until ${expires}, certificates${subjects ? ` of ${holdersText(subjects)}` : ''} that were valid after ${since} can be renewed`,
       `Agents try about once a minute, and need "myelin ca serve${words}". "myelin ca show${words}" names those that are left.`,
     ])
     return 0
