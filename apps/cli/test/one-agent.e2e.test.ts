@@ -156,6 +156,14 @@ test(
     await inside.kill()
 
     await (await bob.keep('up --home own --mesh')).kill()
+    assert.ok((await bob.ok('service install --home own --print')).includes(`"${keyFile}"`))
+    const again = await bob.keep('up --home own --mesh')
+    assert.ok((await bob.status(' --home own')).addresses[0].startsWith(listen))
+    assert.match((await bob.run('offers alice --home own')).all, /no peer has this name/)
+    await again.kill()
+
+    const { file } = JSON.parse(await bob.ok('mesh key --json'))
+    await (await bob.keep(`up --home own --mesh-key ${file} --listen /ip4/0.0.0.0/tcp/0`)).kill()
     await bob.ok('offers alice --home own')
     await (await bob.keep('up --home own', /does not listen/)).kill()
     assert.equal((await bob.status(' --home own')).choice.isInMesh, false)

@@ -12,7 +12,7 @@ import {
 } from './agent-home.ts'
 import { findMachineAgent, meshStart } from './machine-agent.ts'
 import { loadMeshConfiguration } from './mesh-configuration.ts'
-import { droppedOptions, meshStartOf, noteMeshStart } from './mesh-start.ts'
+import { lastingOptions, meshStartOf, noteMeshStart } from './mesh-start.ts'
 
 export const meshOptions = {
   mesh: {
@@ -52,7 +52,8 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
     isBeside: boolean,
     name?: string,
   ): Promise<AgentSettings> => {
-    const own = await loadMeshConfiguration({ ...request, flags }, { home, isBeside })
+    const earlier = lastingOptions(home)
+    const own = await loadMeshConfiguration({ ...request, flags }, { home, isBeside, earlier })
     return {
       configuration: { ...own.value, name: name ?? own.value.name },
       files: own.files,
@@ -60,12 +61,8 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
       passphrase: passphraseOf(environment),
       isLogWished: isGiven(own, 'log.level'),
       readAgain: async () => (await settingsOf(home, isBeside, name)).configuration,
-      noteStart: async (logger) => {
-        const start = await meshStartOf(own.stated)
-        const without = droppedOptions(home, start).join(' and ')
-        if (without !== '') logger.log('warn', 'mesh-start-differs', { without })
-        await noteMeshStart(home, start)
-      },
+      noteStart: async () =>
+        await noteMeshStart(home, { ...earlier, ...(await meshStartOf(own.stated)) }),
     }
   }
   const { home: configured = homeByDefault, name } = loaded.value

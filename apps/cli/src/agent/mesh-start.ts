@@ -24,6 +24,8 @@ const notedSettings: Readonly<Record<string, string | undefined>> = {
   'discovery.bootstrap': undefined,
 }
 
+const lastingSettings = ['listen', 'mesh.keyFile', 'discovery.use', 'discovery.bootstrap']
+
 export function hasMeshStart(home: string): boolean {
   return existsSync(join(home, fileName))
 }
@@ -57,15 +59,10 @@ export async function meshStartOf(loaded: EffectiveConfiguration): Promise<MeshS
   )
 }
 
-/** The options of the last start that this one lacks, if the agent may reach other peers without them. */
-export function droppedOptions(home: string, start: MeshStart): string[] {
-  try {
-    const earlier = readMeshStart(home) ?? {}
-    const dropped = ['mesh.keyFile', 'listen'].filter((path) => path in earlier && !(path in start))
-    return dropped.map((path) => notedSettings[path] as string)
-  } catch {
-    return []
-  }
+/** The options of the last start without which the agent would reach other peers. Throws `CLI_HOME`. */
+export function lastingOptions(home: string): MeshStart {
+  const earlier = Object.entries(readMeshStart(home) ?? {})
+  return Object.fromEntries(earlier.filter(([path]) => lastingSettings.includes(path)))
 }
 
 /** Undefined notes a start without `--mesh`. */
