@@ -36,9 +36,13 @@ export function statedIn(home: string, settings: object): Requirements {
   return stated
 }
 
-/** Whether this process is the program, or has the command line, that has stated something before. */
+/** Whether this is the program that has stated something before. An option is easily forgotten, so a command is none. */
 export function isThisStart(source: Source): boolean {
-  return [thisProgram(), thisCommandLine()].some((own) => isDeepStrictEqual(own, source))
+  const isPython = process.env._MYELIN_PROGRAM !== undefined
+  return (
+    isDeepStrictEqual(source, thisProgram()) ||
+    (isPython && isDeepStrictEqual(source, thisCommandLine()))
+  )
 }
 
 function storable(path: string, value: unknown): unknown {

@@ -116,12 +116,12 @@ test('only the program that has required something withdraws it by leaving it ou
   assert.equal(await withArguments(['other.js'], () => ruleOf(home)), 'pin')
 })
 
-test('so does only the same command line', async () => {
+test('no command withdraws an option by leaving it out', async () => {
   const { home } = place()
   const flags = { 'session.postQuantumPeers': 'require' }
   await withArguments(['myelin', 'up', '--set', 'a=b'], () => ruleOf(home, loaded({ flags })))
   assert.equal(await withArguments(['myelin', 'door'], () => ruleOf(home)), 'require')
-  assert.equal(await withArguments(['myelin', 'up'], () => ruleOf(home)), 'pin')
+  assert.equal(await withArguments(['myelin', 'up'], () => ruleOf(home)), 'require')
 })
 
 test('a variable holds until something else is said, and one call changes nothing', async () => {
