@@ -56,8 +56,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await import('./configuration/configuration.ts')).readListSetting(setting, written),
     meshKey: async () => (await import('./agent/user-mesh-key.ts')).ownMeshKey(),
     useMeshKey: async (text) => (await import('./agent/user-mesh-key.ts')).useMeshKey(text),
-    createAgent: async (options) =>
-      await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment),
+    createAgent: async (options, use) =>
+      await (await import('./agent/task-agent.ts')).createTaskAgent(options, environment, use),
     listenForOwner: async (agent, path, logger) =>
       await (await import('./door/owner-door.ts')).listenForOwner(agent as never, path, logger),
     keepHeapRoomy: async (memoryBytesMax) =>

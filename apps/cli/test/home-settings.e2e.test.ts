@@ -111,19 +111,22 @@ test('a lost file stops the start, and what it has required can be withdrawn', s
   assert.match(await done('config show'), /postQuantumPeers +pin +default/)
 })
 
-test(
-  'a training with a home of its own names the requirements that it does not have',
-  slow,
-  async () => {
-    const { cwd, done, start } = folder({ MYELIN_PASSPHRASE: 'a long passphrase' })
-    await done('init')
-    appendFileSync(join(cwd, 'myelin.toml'), strict)
-    await using apart = start('learn start --agents 2')
-    assert.match(await apart.line(/requirements-of-another-agent/), /session\.postQuantumPeers/)
-    await using within = start('learn start --agents 2 --home .myelin')
-    assert.match(await within.line(/requirements-of|myelin-join-/), /myelin-join-/)
-  },
-)
+test("a training does not start without the requirements of the folder's agent", slow, async () => {
+  const { cwd, run, done, start } = folder({ MYELIN_PASSPHRASE: 'a long passphrase' })
+  await done('init')
+  appendFileSync(join(cwd, 'myelin.toml'), strict)
+  {
+    await using up = start('up --set access.deny=192.0.2.0/24')
+    await up.line(/agent-started/)
+  }
+  for (const home of ['', ' --home study']) {
+    const { code, stderr } = await run(`learn start --agents 2${home}`)
+    assert.notEqual(code, 0)
+    assert.match(stderr, /requires access\.deny, session\.postQuantumPeers.*pass --home/)
+  }
+  await using within = start('learn start --agents 2 --home .myelin')
+  assert.match(await within.line(/error|myelin-join-/), /myelin-join-/)
+})
 
 test('a service gets the options of the cryptography, and no others', () => {
   const NODE_OPTIONS =

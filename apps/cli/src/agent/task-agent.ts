@@ -1,6 +1,9 @@
 // The agent that a command starts for one task, such as a training, with the settings of its home.
 
+import { shellWord } from '@myelin/base'
+import { CliError, homeByDefault } from '@myelin/command'
 import {
+  type Configuration,
   type CreateAgentOptions,
   createAgentForTask,
   hasPassphrase,
@@ -8,7 +11,14 @@ import {
   type NodeAgent,
   settingRows,
 } from '@myelin/node'
-import { homeOfFile, isRequirement, realPathOf, statedIn } from '@myelin/node/requirements'
+import {
+  HomeRequirements,
+  homeOfFile,
+  isRequirement,
+  realPathOf,
+  settingAt,
+  statedIn,
+} from '@myelin/node/requirements'
 import {
   type ConfigurationRequest,
   filesToRead,
@@ -20,10 +30,17 @@ import { passphraseOf } from './agent-home.ts'
 
 type Environment = ConfigurationRequest['environment']
 
-/** `options` override single settings, not their groups. */
+/** Requirements that give something, or that concern only services which a task does not run. */
+const harmless: readonly string[] = [
+  ...['certificates.chainFile', 'credentials.roles', 'dtn.requireTls'],
+  ...['mesh.roles', 'metrics.allow'],
+]
+
+/** `options` override single settings, not their groups. An agent that `isLocal` meets no peer of others. */
 export async function createTaskAgent(
   options: CreateAgentOptions,
   environment: Environment,
+  { isLocal = false }: { readonly isLocal?: boolean } = {},
 ): Promise<NodeAgent> {
   const { home } = options
   const isOther = (other: string | undefined): boolean =>
@@ -49,15 +66,21 @@ export async function createTaskAgent(
     home,
     isStart: true,
   })
-  const own = statedIn('', value)
-  const ignored = [...statedIn('', foreign.ok ? foreign.value : {})]
-    .filter(([path, one]) => isRequirement(path, one.value) && !own.has(path))
-    .map(([path]) => path)
-  if (ignored.length > 0)
-    options.logger?.log('warn', 'requirements-of-another-agent', {
-      ignored: ignored.join(', '),
-      mend: 'this command runs an agent of its own; to act as the configured one, name its home with --home',
-    })
+  const isForParent = environment._MYELIN_OWN_CHILD !== undefined
+  if (!isLocal && !isForParent) {
+    const other =
+      environment.MYELIN_HOME || files.map(homeOfFile).findLast(Boolean) || homeByDefault
+    const remembered = isOther(other) ? (await HomeRequirements.read(other)).remembered : []
+    const stated = statedIn('', foreign.ok ? foreign.value : {})
+    const required = [...remembered, ...stated].filter(([path, one]) =>
+      isRequirement(path, one.value),
+    )
+    refuseUnmet(
+      required.map(([path]) => path),
+      value,
+      other,
+    )
+  }
   const settings: Record<string, unknown> = { ...withoutServices(value) }
   for (const [name, given] of Object.entries(options)) {
     const isGroup = typeof settings[name] === 'object' && !Array.isArray(given)
@@ -71,4 +94,15 @@ export async function createTaskAgent(
     ...settings,
     passphrase: isSealed ? passphraseOf(environment) : undefined,
   })
+}
+
+/** Throws `CLI_CONFIGURATION` if the task's agent would lack what the agent in `home` requires. */
+function refuseUnmet(required: readonly string[], own: Configuration, home: string): void {
+  const isSet = (path: string) =>
+    statedIn('', own).has(path) || isRequirement(path, settingAt(own, path))
+  const unmet = [...new Set(required)].filter((path) => !harmless.includes(path) && !isSet(path))
+  if (unmet.length === 0) return
+  const problem = `the agent here requires ${unmet.join(', ')}, but this command would run another agent without that`
+  const hint = `pass --home ${shellWord(home)} to act as that agent, or run the command in another folder`
+  throw new CliError('CLI_CONFIGURATION', `${problem}; ${hint}`)
 }

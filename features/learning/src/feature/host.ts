@@ -10,7 +10,11 @@ import type { StatusUpdate } from '@myelin/wire'
 import type { TrainingCluster } from '../digits/replicated-coordinator.ts'
 
 export interface TrainingHost extends CommandHost {
-  createAgent(options: TrainingAgentOptions): Promise<TrainingAgent>
+  /** Refuses to bypass the requirements of the folder's agent, unless the new one `isLocal`: it meets no peer of others. */
+  createAgent(
+    options: TrainingAgentOptions,
+    use?: { readonly isLocal: boolean },
+  ): Promise<TrainingAgent>
   /** Serves the door of an agent from `createAgent` at a socket, to one program with the rights of its owner. */
   listenForOwner(agent: TrainingAgent, path: string, logger: Logger): Promise<AsyncDisposable>
   /** Writes warnings and errors to the standard error. */

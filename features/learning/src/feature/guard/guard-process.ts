@@ -71,7 +71,10 @@ async function openOwnSigner(
   home: string | undefined,
 ): Promise<StatementSigner & AsyncDisposable> {
   const logger = sharingHome(await host.stderrLogger())
-  const agent = await host.createAgent({ name: 'guard', logger, ...(home && { home }) })
+  const agent = await host.createAgent(
+    { name: 'guard', logger, ...(home && { home }) },
+    { isLocal: true },
+  )
   return {
     publicKey: publicKeyOf(agent.id),
     sign: agent.security.sign,

@@ -43,7 +43,7 @@ export async function serveSites(parts: Sites, stop: AbortSignal): Promise<void>
     const own = logger.child({ site: name })
     // Shared memory would cost each session its own rings.
     const options = { name, logger: own, session: { sharedMemory: false } }
-    const agent = resources.use(await host.createAgent(options))
+    const agent = resources.use(await host.createAgent(options, { isLocal: true }))
     const door = join(folder.path, `${site}.sock`)
     resources.use(await host.listenForOwner(agent, door, own))
     agents.push(agent)
@@ -101,7 +101,7 @@ function signingAs({ id, security }: TrainingAgent, host: TrainingHost): GuardHo
   const borrowed = { id, security, [Symbol.asyncDispose]: async () => {} }
   return {
     stderrLogger: () => host.stderrLogger(),
-    createAgent: async (options) =>
-      options.home === undefined ? borrowed : await host.createAgent(options),
+    createAgent: async (options, use) =>
+      options.home === undefined ? borrowed : await host.createAgent(options, use),
   }
 }
