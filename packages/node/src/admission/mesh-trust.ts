@@ -3,16 +3,18 @@
 // its mesh trusts none of the members.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Clock, Random, Timer } from '@myelin/base'
+import { type Clock, equalBytes, type Random, type Timer } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MeshKey, PeerRecord, TrustStore } from '@myelin/identity'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
-import { openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
+import { meshKeyPath, openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
 import type { peerRoomOf } from './peer-room.ts'
 
 export interface MeshTrustParts {
   readonly key: MeshKey
+  /** The file of the key. Undefined if a program has given the key itself. */
+  readonly path?: string | undefined
   readonly self: AgentId
   readonly roles: readonly string[]
   readonly trust: TrustStore
@@ -40,7 +42,8 @@ export async function openMeshTrust(parts: {
   const key =
     text === undefined ? await openMeshKey(keyFile, random) : parseMeshKey(text, 'mesh.key')
   const { keys, trust } = home
-  return new MeshTrust({ key, self: keys.agent, roles, trust, clock, log, room })
+  const path = text === undefined ? meshKeyPath(keyFile) : undefined
+  return new MeshTrust({ key, path, self: keys.agent, roles, trust, clock, log, room })
 }
 
 /** A timer can wait no longer than this, in ms. */
@@ -52,8 +55,10 @@ const passingMaxOfFullView = 50_000
 const lookEvery = 256
 
 export class MeshTrust implements Disposable {
-  readonly key: MeshKey
+  #key: MeshKey
   readonly #parts: MeshTrustParts
+  /** Features may still use what they have derived from these, until the agent closes. */
+  readonly #oldKeys = new DisposableStack()
   /** The passes of agents whose stored entry comes from the settings. It takes none of their roles. */
   readonly #passes = new Map<AgentId, { roles: readonly string[]; expiresMs: number }>()
   readonly #watchers = new Set<() => void>()
@@ -64,8 +69,31 @@ export class MeshTrust implements Disposable {
   #lastRoles: readonly string[] = []
 
   constructor(parts: MeshTrustParts) {
-    this.key = parts.key
+    this.#key = parts.key
     this.#parts = parts
+  }
+
+  get path(): string | undefined {
+    return this.#parts.path
+  }
+
+  get key(): MeshKey {
+    return this.#key
+  }
+
+  /** Takes over a key, and ends the trust in all passes of the old one. Returns false if it is the same. */
+  replaceKey(key: MeshKey): boolean {
+    const { trust } = this.#parts
+    if (equalBytes(key.rendezvous, this.#key.rendezvous)) {
+      key[Symbol.dispose]()
+      return false
+    }
+    this.#oldKeys.use(this.#key)
+    this.#key = key
+    this.#passes.clear()
+    for (const { agent, source } of trust.list()) if (source === 'mesh') trust.unlend(agent)
+    for (const changed of this.#watchers) changed()
+    return true
   }
 
   /** The pass for this agent's own record. */
@@ -126,7 +154,8 @@ export class MeshTrust implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timer?.cancel()
-    this.key[Symbol.dispose]()
+    this.#key[Symbol.dispose]()
+    this.#oldKeys.dispose()
   }
 
   #notePass(agent: AgentId, pass: { roles: readonly string[]; expiresMs: number }): void {

@@ -208,5 +208,6 @@ function recordPartsOf(
     ],
     mailKeys: configuration.crypto?.isFips ? undefined : mailKeys,
     pass: meshTrust && ((expiresMs) => meshTrust.pass(expiresMs)),
+    passKey: meshTrust && (() => meshTrust.key),
   }
 }

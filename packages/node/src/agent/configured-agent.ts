@@ -52,6 +52,7 @@ import { agentNnp } from './agent-nnp.ts'
 import { signEvidence } from './evidence.ts'
 import { type AgentState, featureHost } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
+import { followMeshKey } from './mesh-key-change.ts'
 import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
 import { TopicRecords } from './topic-records.ts'
@@ -143,6 +144,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
         learn: (peer) => fabric.learn(peer),
       }),
     )
+    opened.use(followMeshKey({ ...state, fabric, discovery: this.discovery }))
     // Only a handshake shows certificates, so no revocation could end a session from before.
     opened.use(
       certificates.watchEnrolment(() => {

@@ -90,7 +90,9 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     audit: state.audit,
     environment: state.environment,
     underlay: state.underlay,
-    meshKey: state.meshTrust?.key,
+    get meshKey() {
+      return state.meshTrust?.key
+    },
     openTracer: async () =>
       (await import('../traces/open-telemetry.ts')).openTracer({
         url: configuration.traces.url,
@@ -116,8 +118,8 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     forgetPeer: async (peer: AgentId) => {
       const { remaining, unchecked } = await agent.features.forgetPeer(peer)
       const left = [...remaining, ...unchecked].map(({ kind }) => kind)
-      const mend = `myelin trust remove ${peer}`
-      if (left.length > 0) logger.log('warn', 'removal-incomplete', { left: left.join(), mend })
+      const hint = `myelin trust remove ${peer}`
+      if (left.length > 0) logger.log('warn', 'removal-incomplete', { left: left.join(), hint })
     },
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     previewPeer: (peer: AgentId) => {

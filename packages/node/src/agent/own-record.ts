@@ -31,6 +31,8 @@ export interface OwnRecordParts {
   readonly isHidden?: boolean
   /** The agent's pass in a mesh, with the end of its validity. */
   readonly pass?: ((expiresMs: number) => Uint8Array) | undefined
+  /** What signs the pass. The record is signed again when that is another object. */
+  readonly passKey?: (() => object) | undefined
 }
 
 /** After a provider has failed, it is not asked again for this long. */
@@ -47,6 +49,7 @@ export class OwnRecord {
   readonly #parts: OwnRecordParts
   #current: PeerRecord | undefined
   #signing: Promise<void> | undefined
+  #passKey: object | undefined
   #mailKeysLookedAtMs = Number.NEGATIVE_INFINITY
   #failure: { readonly error: unknown; readonly retryAtMs: number } | undefined
 
@@ -87,7 +90,9 @@ export class OwnRecord {
       .map((address) => splitPeer(address).address)
     this.#renewMailKeys(nowMs)
     const mailKeys = this.#parts.mailKeys === undefined ? [] : [this.#parts.mailKeys.current]
+    const passKey = this.#parts.passKey?.()
     const isSame =
+      passKey === this.#passKey &&
       this.#current?.keys[0]?.publicKey === mailKeys[0]?.publicKey &&
       (!isHidden || this.#current?.issuedMs === nowMs)
     if (this.#signing !== undefined || (isSame && isFresh(this.#current, nowMs, addresses))) return
@@ -97,9 +102,10 @@ export class OwnRecord {
     const sequence = isHidden ? nowMs + dayMs : Math.floor(nowMs)
     const pass = this.#parts.pass?.(nowMs + passLifetimeMs)
     const fields = { sequence, nowMs, staticKey, name, addresses, keys: mailKeys, pass }
-    if (keys instanceof AgentKeys && hybridKey === undefined)
+    if (keys instanceof AgentKeys && hybridKey === undefined) {
       this.#current = createPeerRecord(keys, fields)
-    else this.#signing = this.#sign(signPeerRecord(keys, fields, hybridKey))
+      this.#passKey = passKey
+    } else this.#signing = this.#sign(signPeerRecord(keys, fields, hybridKey), passKey)
   }
 
   /** The new key is on disk before a record names it. */
@@ -112,10 +118,11 @@ export class OwnRecord {
     })
   }
 
-  async #sign(record: Promise<PeerRecord>): Promise<void> {
+  async #sign(record: Promise<PeerRecord>, passKey: object | undefined): Promise<void> {
     const { clock, logger } = this.#parts
     try {
       this.#current = await record
+      this.#passKey = passKey
       this.#failure = undefined
     } catch (error) {
       this.#failure = { error, retryAtMs: clock.monotonicMs() + retryMs }

@@ -7,6 +7,7 @@ import {
   type Clock,
   describeError,
   type Logger,
+  Mutex,
   type Random,
   type Timer,
   withDeadline,
@@ -65,7 +66,10 @@ export class AgentDiscovery implements AsyncDisposable {
   readonly #directory: Directory
   readonly #kept = new Map<AgentId, Disposable | Timer>()
   readonly #running = new Map<DiscoveryName, AsyncDisposable>()
+  /** The running methods that recognise members by the mesh key. */
+  readonly #ways: Discovery[] = []
   readonly #problems = new Map<DiscoveryName, string>()
+  readonly #restartMutex = new Mutex()
   readonly #sessions: Disposable
   readonly #startedMs: number
   /** Sightings of agents that do not belong to this agent's peers. */
@@ -172,10 +176,22 @@ export class AgentDiscovery implements AsyncDisposable {
 
   async start(way: Discovery): Promise<void> {
     this.#running.set(way.name, await way.start(this.#hostOf(way.name)))
+    if (!namedWays.includes(way.name) && !this.#ways.includes(way)) this.#ways.push(way)
+  }
+
+  /** Starts the methods anew that find agents by the mesh key. @internal */
+  searchAgain(): Promise<void> {
+    return this.#restartMutex.run(async () => {
+      for (const way of this.#ways) {
+        await this.#running.get(way.name)?.[Symbol.asyncDispose]()
+        await this.start(way)
+      }
+    })
   }
 
   /** Announces that this agent leaves. Sessions stay open. */
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#restartMutex.run(async () => void this.#ways.splice(0))
     this.#sessions[Symbol.dispose]()
     this.#directory[Symbol.dispose]()
     for (const agent of this.#kept.keys()) this.#drop(agent)

@@ -42,7 +42,8 @@ export function parseMeshKey(text: string, where: string): MeshKey {
   )
 }
 
-async function readMeshKey(path: string): Promise<MeshKey | undefined> {
+/** Undefined if the file does not exist. Throws `NODE_MESH`. */
+export async function readMeshKey(path: string): Promise<MeshKey | undefined> {
   try {
     const { mode } = await stat(path)
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {

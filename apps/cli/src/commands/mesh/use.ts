@@ -18,7 +18,7 @@ export const meshUse = defineCommand({
     using key = parseMeshKey(text, 'the text')
     await saveMeshKey(key)
     const file = meshKeyPath(undefined)
-    output.result({ file }, () => [`saved in ${file}; restart your running agents to use it`])
+    output.result({ file }, () => [`saved in ${file}; your running agents use it from now on`])
     return 0
   },
 })
