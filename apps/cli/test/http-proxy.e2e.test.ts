@@ -1,5 +1,5 @@
-// The settings `proxy.*` reach every HTTP client of an agent and of the commands. The proxy is required,
-// so no name reaches the system's resolver.
+// The settings `proxy.*` reach every HTTP client of an agent and of the commands. Nothing is tried
+// directly, so no name reaches the system's resolver.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -28,7 +28,6 @@ async function office(t: TestContext) {
     MYELIN_PROXY__URL: proxy.url,
     MYELIN_PROXY__USER: 'ann',
     MYELIN_PROXY__PASSWORD_FILE: passwordFile,
-    MYELIN_PROXY__REQUIRED_FOR_HTTP: 'true',
     VAULT_TOKEN: 'token',
   }
   const options = { cwd: root, environment }
@@ -94,6 +93,14 @@ test(
     assert.deepEqual(await once(service, 'exit'), [1, null])
   },
 )
+
+test('settings with an error stop a command, because they may name a proxy', slow, async (t) => {
+  const { root, proxy, run, closed } = await office(t)
+  writeFileSync(join(root, 'myelin.toml'), '[log]\nlevle = "info"\n')
+  const vault = `--set keys.provider=vault --set keys.address=https://127.0.0.1:${closed}`
+  assert.match(await run(`ca init ${vault}`), /CLI_CONFIGURATION.*log\.levle/s)
+  assert.deepEqual(proxy.asked, [])
+})
 
 test('the clients for a key server take the proxy', slow, async (t) => {
   const { run, closed } = await office(t)

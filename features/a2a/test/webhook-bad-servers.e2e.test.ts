@@ -31,7 +31,7 @@ test('a proxy is asked for the address that was checked, and never for the name'
     tls: undefined,
   })
   const proxy = await companyProxy(t)
-  const http = { proxy: { url: proxy.url, useEnvironment: false }, isProxyRequired: true }
+  const http = { proxy: { url: proxy.url, useEnvironment: false } }
   const url = `http://hook.test:${port}/`
   const leadingTo = (...addresses: string[]) => ({ resolve: async () => addresses, allowed: [] })
   await notify(url, leadingTo('2001:db8::1', '192.0.2.1'), http)

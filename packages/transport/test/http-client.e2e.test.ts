@@ -65,7 +65,12 @@ async function get(url: string, options: HttpClientOptions): Promise<string> {
 }
 
 const echoed = 'server.test /a?b undefined'
-const only = (url: string) => ({ proxy: { url }, isProxyRequired: true })
+const only = (url: string) => ({ proxy: { url } })
+
+function proxyInEnvironment(t: TestContext, url: string): void {
+  process.env.HTTPS_PROXY = url
+  t.after(() => delete process.env.HTTPS_PROXY)
+}
 
 for (const [what, secure, forwardsPlain] of [
   ['https', {}, true],
@@ -76,8 +81,7 @@ for (const [what, secure, forwardsPlain] of [
     const isForwarded = forwardsPlain && !secure
     const { url } = await echo(t, secure)
     const proxy = await companyProxy(t, { login: 'ann:sesame', refusesConnect: isForwarded })
-    process.env.HTTPS_PROXY = proxy.url.replace('//', '//ann:sesame@')
-    t.after(() => delete process.env.HTTPS_PROXY)
+    proxyInEnvironment(t, proxy.url.replace('//', '//ann:sesame@'))
     for (const lookup of [unknown, silent]) {
       resolveBy(t, lookup)
       assert.equal(await get(url, { forwardsPlain }), echoed)
@@ -91,7 +95,7 @@ for (const [what, secure, forwardsPlain] of [
     assert.equal(proxy.asked.length, 2)
   })
 
-  test(`${what} reaches a server that the proxy of the settings does not, unless that is required`, {
+  test(`${what} goes around the proxy of the environment, and never around that of the settings`, {
     skip,
   }, async (t) => {
     const { url } = await echo(t, secure)
@@ -105,7 +109,8 @@ for (const [what, secure, forwardsPlain] of [
       t,
       (...query) => void eventually(() => requests.length > 0).then(() => found(...query)),
     )
-    assert.equal(await get(url, { forwardsPlain, rules: { proxy } }), echoed)
+    proxyInEnvironment(t, proxy.url)
+    assert.equal(await get(url, { forwardsPlain }), echoed)
     await assert.rejects(get(url, { forwardsPlain, rules: only(proxy.url) }), {
       fault: 'unreached',
       message: /HTTP 403/,
@@ -115,8 +120,8 @@ for (const [what, secure, forwardsPlain] of [
   test(`${what} names both routes if both fail`, { skip }, async (t) => {
     const { url } = await echo(t, secure)
     resolveBy(t, unknown)
-    const rules = { proxy: { url: `ann:sesame@127.0.0.1:${await freePort()}` } }
-    const asking = get(url, { forwardsPlain, rules })
+    proxyInEnvironment(t, `ann:sesame@127.0.0.1:${await freePort()}`)
+    const asking = get(url, { forwardsPlain })
     await assert.rejects(asking, {
       code: 'ENOTFOUND',
       message: /proxy cannot be reached.*; directly, /,
@@ -132,7 +137,7 @@ test('sessions and requests send a refused login once between them, and a new on
   const { url, logins } = await companyProxy(t, { login: 'ann:new' })
   let password = 'old'
   const proxy = { url, user: 'ann', password: () => password }
-  const options = { rules: { proxy, isProxyRequired: true }, forwardsPlain: true }
+  const options = { rules: { proxy }, forwardsPlain: true }
   const dial = async () =>
     (await tcp({ proxy }).dial(`/dns/server.test/tcp/${plain.port}`)).destroy()
   const ways = [dial, () => get(plain.url, options), () => get(secure.url, options)]
@@ -171,7 +176,8 @@ test('a server that was reached directly and now refuses is not waited for at a 
   const server = createServer((_request, response) => response.end())
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const url = `http://server.test:${(server.address() as AddressInfo).port}`
-  using client = new HttpClient({ rules: { proxy: { url: `127.0.0.1:${proxy.port}` } } })
+  proxyInEnvironment(t, `127.0.0.1:${proxy.port}`)
+  using client = new HttpClient()
   await client.ask(url, bounds)
   await once(server.close(), 'close')
   await assert.rejects(client.ask(url, bounds), { fault: 'unreached', code: 'ECONNREFUSED' })
@@ -243,9 +249,10 @@ test('a signal ends a stream, and so does closing the client', async (t) => {
   }
 })
 
-test('a proxy gets credentials without TLS only if it is required', async (t) => {
+test('a proxy gets credentials without TLS only if the settings name it', async (t) => {
   resolveBy(t, unknown)
   const [{ url }, proxy] = [await echo(t), await companyProxy(t)]
+  proxyInEnvironment(t, proxy.url)
   for (const [address, options, headers] of [
     [url, { hasCredentials: true }, {}],
     [url, {}, { Authorization: 'Bearer a' }],
@@ -257,7 +264,7 @@ test('a proxy gets credentials without TLS only if it is required', async (t) =>
       return (await client.ask(address, { ...bounds, headers })).status
     }
     proxy.asked.length = 0
-    await assert.rejects(ask({ proxy: { url: proxy.url } }), { code: 'ENOTFOUND' })
+    await assert.rejects(ask({}), { code: 'ENOTFOUND' })
     assert.deepEqual(proxy.asked, [])
     assert.equal(await ask(only(proxy.url)), 200)
   }
@@ -291,8 +298,8 @@ test('a POST that the proxy has got is not sent directly as well', async (t) => 
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => void server.close().closeAllConnections())
   resolveBy(t, (...query) => void eventually(() => posts > 0).then(() => found(...query)))
-  const rules = { proxy: { url: (await companyProxy(t)).url } }
-  using client = new HttpClient({ rules, forwardsPlain: true })
+  proxyInEnvironment(t, (await companyProxy(t)).url)
+  using client = new HttpClient({ forwardsPlain: true })
   const url = `http://server.test:${(server.address() as AddressInfo).port}`
   const { status } = await client.ask(url, { ...bounds, method: 'POST', body: 'a' })
   assert.deepEqual([status, posts], [201, 1])
@@ -305,8 +312,8 @@ test('the page 404 of a proxy does not win against a slow server', async (t) => 
   const { port, requests } = await badServer(t, { bad: { answer }, status: 404, tls: undefined })
   const late = () => eventually(() => requests.length > 0).then(() => sleep(100))
   resolveBy(t, (...query) => void late().then(() => found(...query)))
-  const rules = { proxy: { url: `127.0.0.1:${port}` } }
-  assert.equal(await get(url, { forwardsPlain: true, rules }), echoed)
+  proxyInEnvironment(t, `127.0.0.1:${port}`)
+  assert.equal(await get(url, { forwardsPlain: true }), echoed)
 })
 
 test('the field Host names the certificate, and a server that needs one is never asked without TLS', {

@@ -10,12 +10,7 @@ import { withForeignProxy } from './defaults.ts'
 const dialMsMin = 17_000
 
 interface DialSettings {
-  readonly proxy?:
-    | (ProxyOptions & {
-        readonly passwordFile?: string | undefined
-        readonly requiredForHttp?: boolean | undefined
-      })
-    | undefined
+  readonly proxy?: (ProxyOptions & { readonly passwordFile?: string | undefined }) | undefined
   readonly session?: { readonly handshakeTimeoutMs?: number | undefined } | undefined
 }
 
@@ -24,11 +19,7 @@ export function dialOptions(
   settings: DialSettings,
 ): Required<Pick<TcpOptions, 'proxy' | 'dialTimeoutMs'>> {
   const { proxy, session } = settings
-  const {
-    passwordFile,
-    requiredForHttp: _,
-    ...rest
-  } = { ...(withForeignProxy.has(settings) ? undefined : proxy) }
+  const { passwordFile, ...rest } = { ...(withForeignProxy.has(settings) ? undefined : proxy) }
   return {
     proxy: { ...rest, password: passwordFile && followPassword(passwordFile) },
     dialTimeoutMs: Math.max(dialMsMin, session?.handshakeTimeoutMs ?? 0),

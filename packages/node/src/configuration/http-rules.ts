@@ -3,6 +3,8 @@
 
 import { readFileSync } from 'node:fs'
 import { getCACertificates } from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
+import { tlsSuites } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { withForeignProxy } from './defaults.ts'
@@ -10,7 +12,7 @@ import { followPassword } from './dial-options.ts'
 
 export function httpRules(configuration: Configuration | PartialConfiguration): HttpRules {
   const own = withForeignProxy.has(configuration) ? undefined : configuration.proxy
-  const { passwordFile, requiredForHttp, ...proxy } = { ...own }
+  const { passwordFile, ...proxy } = { ...own }
   let followed: (() => string) | undefined
   const password =
     passwordFile &&
@@ -18,12 +20,18 @@ export function httpRules(configuration: Configuration | PartialConfiguration): 
       followed ??= followPassword(passwordFile)
       return followed()
     })
-  const rules = { proxy: { ...proxy, password }, isProxyRequired: requiredForHttp }
-  const { appliesToHttp, versionMin, suites, caFile, systemAuthorities } = configuration.tls ?? {}
-  if (!appliesToHttp) return rules
+  const { versionMin, suites, caFile, systemAuthorities } = configuration.tls ?? {}
+  // Rekor, ACME and webhooks have certificates of public authorities.
   const authorities = (): string[] => [
+    ...getCACertificates('default'),
     ...(caFile === undefined ? [] : [readFileSync(caFile, 'utf8')]),
     ...(systemAuthorities ? getCACertificates('system') : []),
   ]
-  return { ...rules, versionMin, suites, ...((caFile || systemAuthorities) && { authorities }) }
+  return {
+    proxy: { ...proxy, password },
+    versionMin,
+    // The default suites of sessions would shut out servers that Node.js accepts.
+    suites: isDeepStrictEqual(suites, tlsSuites) ? undefined : suites,
+    ...((caFile || systemAuthorities) && { authorities }),
+  }
 }

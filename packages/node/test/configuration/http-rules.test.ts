@@ -3,6 +3,7 @@ import { mkdtempDisposableSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { getCACertificates } from 'node:tls'
 import { loadConfiguration } from '@myelin/node'
 import { dialOptions } from '../../src/configuration/dial-options.ts'
 import { httpRules } from '../../src/configuration/http-rules.ts'
@@ -13,7 +14,7 @@ function settingsOf(flags: Readonly<Record<string, string>>) {
   return loaded.value
 }
 
-test('HTTP requests get the TLS settings, and need the proxy, only if the settings say so', () => {
+test('HTTP requests get the proxy and the TLS settings, and own authorities add to the public ones', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-rules-'))
   const caFile = join(folder.path, 'ca.pem')
   writeFileSync(caFile, 'authority')
@@ -22,16 +23,11 @@ test('HTTP requests get the TLS settings, and need the proxy, only if the settin
     'tls.versionMin': '1.3',
     'tls.caFile': caFile,
   }
-  const { proxy, ...released } = httpRules(settingsOf(flags))
-  assert.equal(proxy?.url, 'http://proxy.test:3128')
-  assert.deepEqual(released, { isProxyRequired: false })
-  const strict = httpRules(
-    settingsOf({ ...flags, 'proxy.requiredForHttp': 'true', 'tls.appliesToHttp': 'true' }),
-  )
-  assert.deepEqual(
-    [strict.isProxyRequired, strict.versionMin, strict.authorities?.()],
-    [true, '1.3', ['authority']],
-  )
+  const { proxy, versionMin, suites, authorities } = httpRules(settingsOf(flags))
+  assert.deepEqual([proxy?.url, versionMin, suites], ['http://proxy.test:3128', '1.3', undefined])
+  assert.deepEqual(authorities?.(), [...getCACertificates('default'), 'authority'])
+  const suite = 'TLS_AES_256_GCM_SHA384'
+  assert.deepEqual(httpRules(settingsOf({ 'tls.suites': suite })).suites, [suite])
 })
 
 test('sessions follow the password file, and keep the last password while it is missing', () => {

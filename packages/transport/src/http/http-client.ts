@@ -42,7 +42,7 @@ export interface HttpClientOptions {
   readonly forwardsPlain?: boolean | undefined
   /**
    * Its paths or bodies hold credentials; those in headers are noticed without this. A proxy could read
-   * them in a request for `http:`, so it gets none unless it is required.
+   * them in a request for `http:`, so only one that the rules name gets them.
    */
   readonly hasCredentials?: boolean | undefined
   /** With NODE_USE_ENV_PROXY or --use-env-proxy, it takes the proxy that `fetch` takes, unless the rules name one. */

@@ -5,11 +5,10 @@ import type { HttpRules } from './http-rules.ts'
 
 /** Reads the environment. Throws `TRANSPORT_OPTION` for wrong options of the proxy. */
 export function httpProxies(
-  { proxy: given = {}, isProxyRequired = false }: HttpRules,
+  { proxy: given = {} }: HttpRules,
   followsFetch: boolean,
 ): Record<'plain' | 'tls', ProxyChoice | undefined> {
-  const chosen = chooseProxy(given)
-  const own = chosen && { ...chosen, isFallback: !isProxyRequired }
+  const own = chooseProxy(given)
   const { env, execArgv } = process
   const isSwitchedOn =
     env.NODE_USE_ENV_PROXY === '1' || /--use-env-proxy\b/.test(`${execArgv} ${env.NODE_OPTIONS}`)

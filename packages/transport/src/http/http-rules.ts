@@ -2,11 +2,12 @@
 
 import type { ProxyOptions } from '../proxy/proxy-choice.ts'
 
-/** How HTTP requests leave. By default, the proxy of the environment is used where no direct connection opens. */
+/**
+ * How HTTP requests leave. With `proxy.url`, only the hosts in `proxy.bypass` are called directly.
+ * The proxy of the environment is used where no direct connection opens.
+ */
 export interface HttpRules {
   readonly proxy?: ProxyOptions | undefined
-  /** Whether nothing is tried directly if there is a proxy. */
-  readonly isProxyRequired?: boolean | undefined
   /** The oldest TLS version that is accepted; 1.2 by default. */
   readonly versionMin?: '1.2' | '1.3' | undefined
   /** The accepted cipher suites, instead of those of Node.js. */

@@ -32,10 +32,13 @@ export const tlsSettings = group('TLS around sessions, on addresses with /tls.',
     form: pathForm,
   }),
   keyFile: text('Private key of the certificate (PEM).', { default: undefined, form: pathForm }),
-  caFile: text('Certificate authorities of peers (PEM), instead of public ones.', {
-    default: undefined,
-    form: pathForm,
-  }),
+  caFile: text(
+    'Certificate authorities (PEM): for peers instead of the public ones, for HTTP beside them.',
+    {
+      default: undefined,
+      form: pathForm,
+    },
+  ),
   systemAuthorities: flag(
     'Trust the certificate authorities of the operating system, and those in caFile, instead of public ones.',
     { default: false },
@@ -56,10 +59,6 @@ export const tlsSettings = group('TLS around sessions, on addresses with /tls.',
     default: tlsSuites,
     choices: tlsSuites,
   }),
-  appliesToHttp: flag(
-    'Use caFile, systemAuthorities, versionMin and suites for HTTP requests too.',
-    { default: false },
-  ),
 })
 
 export const nnpSettings = group(
@@ -90,7 +89,7 @@ export const websocketSettings = group('WebSocket, on addresses with /ws.', {
 })
 
 export const proxySettings = group('The HTTP proxy for outgoing TCP, TLS, WebSocket and HTTP.', {
-  url: text('The proxy for all these connections. Sessions then try no direct ones.', {
+  url: text('The proxy for all these connections. No direct one is tried.', {
     default: undefined,
     form: proxyForm,
   }),
@@ -102,9 +101,6 @@ export const proxySettings = group('The HTTP proxy for outgoing TCP, TLS, WebSoc
   bypass: texts('Hosts that are dialled directly, in addition to those in NO_PROXY.', {
     default: [],
     form: { pattern: /^[\w.:/*[\]-]{1,255}$/, says: 'a domain, an IP address or a network' },
-  }),
-  requiredForHttp: flag('HTTP requests take the proxy, and try no direct connection.', {
-    default: false,
   }),
   useEnvironment: flag(
     'Read NO_PROXY, and use the proxy in HTTPS_PROXY or ALL_PROXY where no direct connection opens.',

@@ -1,7 +1,6 @@
 // Settings of security that have an effect only together with another setting.
 
-import { chooseProxy } from '@myelin/transport/proxy'
-import { changedSettings, type Dependency, settingsOf } from './void-setting.ts'
+import { type Dependency, settingsOf } from './void-setting.ts'
 
 const ofKeys: readonly Dependency[] = [
   {
@@ -157,21 +156,6 @@ const ofConnections: readonly Dependency[] = [
     isVoid: ({ proxy }) => proxy.url === undefined && !proxy.useEnvironment,
     reason: 'because there is no proxy',
     mend: 'set proxy.url',
-  },
-  {
-    settings: ['proxy.requiredForHttp'],
-    isVoid: ({ proxy: { url, useEnvironment } }) =>
-      url === undefined && chooseProxy({ useEnvironment }) === undefined,
-    reason: 'because there is no proxy, so HTTP requests go directly',
-    mend: 'set proxy.url',
-  },
-  {
-    settings: ['tls.appliesToHttp'],
-    isVoid: (c) =>
-      changedSettings(c, settingsOf('tls', 'caFile', 'systemAuthorities', 'versionMin', 'suites'))
-        .length === 0,
-    reason: 'because none of the settings is set that it passes on',
-    mend: 'set tls.caFile, tls.systemAuthorities, tls.versionMin or tls.suites',
   },
   {
     settings: ['proxy.passwordFile'],

@@ -58,7 +58,6 @@ export const listenerDependencies: readonly Dependency[] = [
   {
     ...withOtherTls,
     settings: settingsOf('tls', 'versionMin', 'suites'),
-    isVoid: (c, facts) => !c.tls.appliesToHttp && withOtherTls.isVoid(c, facts),
   },
   {
     settings: ['tls.suites'],

@@ -119,7 +119,6 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
       value: true,
       namedUnless: { 'tls.rejectUnauthorized': true },
     },
-    'tls.appliesToHttp': { value: true, namedUnless: { 'tls.caFile': files.ca } },
     'tls.pins': { beside: server, value: [pin], namedUnless: { 'tls.requestCert': true } },
     'tls.requestCert': { value: true, namedUnless: server },
     'tls.rejectUnauthorized': { value: false, effect: [reaches(tlsPeer), false, true] },

@@ -40,7 +40,6 @@ export function networkRows({ files, port, capture, tlsPeer }: Scene): Rows {
     },
     'proxy.passwordFile': { beside: proxied, value: files.secret, namedUnless: login },
     'proxy.bypass': { value: ['.example.org'], ...withoutProxy },
-    'proxy.requiredForHttp': { value: true, ...withoutProxy },
     'proxy.useEnvironment': {
       beside: login,
       value: false,
