@@ -12,7 +12,7 @@ import { commandsOf, guide, startNginx } from './company-network.ts'
 
 const skip = spawnSync('nginx', ['-v']).error ? 'nginx is not installed' : skipWithoutNamespaces
 
-test('behind nginx, a hub applies access.deny to its callers, or says that it cannot', {
+test('behind nginx, a hub applies access.deny to its callers, or refuses them all', {
   skip,
   tags: ['slow'],
 }, async (t) => {
@@ -51,7 +51,7 @@ test('behind nginx, a hub applies access.deny to its callers, or says that it ca
   const unnamed = hub(`${up?.replace(/ --set access\.trustedProxies=\S+/, '')}`, denying)
   await unnamed.says(/access\.deny has no effect.*access\.trustedProxies/)
   await unnamed.says(/^address/m)
-  assert.match(await joins(eve), /joined hub/)
+  assert.match(await joins(eve), /403.*admit your network/)
   for (const command of ['status', 'doctor'])
     assert.match(await hub(command).ended, /access\.deny has no effect/)
   await hub('down').ended

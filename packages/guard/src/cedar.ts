@@ -77,14 +77,19 @@ export async function cedarEngine(
     const answer = cedar.statefulIsAuthorized({ preparsedPolicySetId, ...callOf(request) })
     return answer.type === 'success' && answer.response.decision === 'allow'
   }
+  const needsAddress = readsAddress(policies)
   return {
     authorize: (request) => {
-      // A caller can pose as a web server, so its own address has to be allowed too.
-      const proxy = proxyOfUnknownCaller(request.remoteAddress)
-      const isOwnAllowed = proxy === undefined || allows({ ...request, remoteAddress: proxy })
-      return isOwnAllowed && allows(request) ? 'allow' : 'deny'
+      // A policy that forbids a network could not stop a caller from there whose address is unknown.
+      if (needsAddress && proxyOfUnknownCaller(request.remoteAddress) !== undefined) return 'deny'
+      return allows(request) ? 'allow' : 'deny'
     },
   }
+}
+
+/** Whether the policies decide by the address of a peer. */
+export function readsAddress(policies: string): boolean {
+  return /\bcontext\s*(?:\.|has\s|\[)\s*"?ip\b/.test(policies)
 }
 
 function checkPolicies(cedar: typeof Cedar, policies: string): void {

@@ -40,7 +40,7 @@ test('Cedar policies decide by role, network, certificate and time, and deny by 
   assert.equal(decide({ nowMs: Date.UTC(2026, 6) }), 'deny')
 })
 
-test('a caller that poses as a web server is still forbidden by its own address', {
+test('policies that read addresses refuse a caller whose address is unknown', {
   tags: ['slow'],
 }, async () => {
   const { authorize } = await cedarEngine(`
@@ -48,7 +48,9 @@ test('a caller that poses as a web server is still forbidden by its own address'
     forbid (principal, action, resource) when { context has ip && context.ip.isInRange(ip("10.9.0.0/16")) };
   `)
   const via = (host: string) => ({ ...request, remoteAddress: `/unknown-via/ip4/${host}/tcp/1/ws` })
-  assert.deepEqual([authorize(via('10.9.0.1')), authorize(via('10.8.0.1'))], ['deny', 'allow'])
+  assert.deepEqual([authorize(via('10.9.0.1')), authorize(via('10.8.0.1'))], ['deny', 'deny'])
+  const open = await cedarEngine('permit (principal, action, resource);')
+  assert.equal(open.authorize(via('10.8.0.1')), 'allow')
 })
 
 test('policies that mean nothing are refused when the engine is made, with what is wrong', async () => {

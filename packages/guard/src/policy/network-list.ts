@@ -83,13 +83,11 @@ export class NetworkList {
    * Whether connections from an address such as `/ip4/192.0.2.1/tcp/4001` are allowed. Addresses on
    * the same machine have no network and are allowed. If there are lists, connections through other
    * agents are refused, because they could be used to get around the lists. So are those to a name
-   * that a proxy has resolved. An unknown caller behind a web server is on no list.
+   * that a proxy has resolved, and callers behind a web server whose address is unknown.
    */
   admits(multiaddr: string): boolean {
-    const proxy = proxyOfUnknownCaller(multiaddr)
-    // A caller can pose as a web server, so its own address still counts.
-    if (proxy !== undefined) return this.#allow.length === 0 && this.admits(proxy)
     const hasLists = this.#allow.length > 0 || this.#deny.length > 0
+    if (proxyOfUnknownCaller(multiaddr) !== undefined) return !hasLists
     if (hasLists && (isByOthers(multiaddr) || proxiedName.test(multiaddr))) return false
     const address = ipOf(multiaddr)
     if (address === undefined) return true

@@ -44,7 +44,7 @@ export interface TransportParts {
 /** What the transports of features can run over. */
 export interface Underlay {
   /** For a server whose clients have no certificate. */
-  readonly tls: TlsTransportOptions & Pick<WebSocketOptions, 'trustedProxies' | 'requiresAddress'>
+  readonly tls: TlsTransportOptions & Pick<WebSocketOptions, 'trustedProxies'>
   /** The trusted authorities of servers, as PEM. */
   readonly authorities: () => readonly string[]
   readonly quic: StreamTransport
@@ -67,10 +67,7 @@ export function agentTransports(parts: TransportParts): AgentTransports {
     handshakeTimeoutMs: session.handshakeTimeoutMs,
   }
   const { balancers, trustedProxies } = configuration.access
-  // A hub of an earlier version names no proxy. It keeps admitting its callers, and warns.
-  const requiresAddress = (): boolean =>
-    trustedProxies.length > 0 && parts.access.guard.rules.networks.deny.length > 0
-  const webServers = { trustedProxies, requiresAddress }
+  const webServers = { trustedProxies }
   const doors = { logger, admits, balancers }
   const options = withCertificates(tlsOptions(parts), certificates)
   const anyQuic = quic({

@@ -74,25 +74,30 @@ test('with a named proxy, access.deny refuses callers for which it sends no addr
   assert.equal(await call('X-Forwarded-For: 198.51.100.7'), '/ip4/198.51.100.7/tcp/0/ws')
   assert.equal(await call(), 'refused')
   assert.match((await voidLines(hub)).join(), /access\.deny.*such callers are refused/)
-  assert.match(await call('X-Forwarded-For: 127.0.0.1'), unknown)
+  assert.equal(await call('X-Forwarded-For: 127.0.0.1'), 'refused')
 })
 
-test('a hub that announces a web server names access.deny at its start, and keeps working', async (t) => {
+test('a hub that announces a web server refuses its callers under access.deny, and says so at its start', async (t) => {
   const { hub, call, warnings } = await hubOf(t, { access: { deny }, announce })
-  assert.match(warnings.join(), /^access\.deny has no effect .* 127\.0\.0\.1.* any network$/)
+  assert.match(
+    warnings.join(),
+    /^access\.deny has no effect .* 127\.0\.0\.1.* such callers are refused$/,
+  )
   assert.deepEqual(await voidLines(hub), warnings)
-  assert.match(await call(), unknown)
+  assert.equal(await call(), 'refused')
   assert.equal(warnings.length, 1)
 })
 
 test('a header shows a proxy that is not named, and is not believed', async (t) => {
-  const { hub, call, warnings } = await hubOf(t, { access: { deny } })
-  assert.match(await call(), /^\/ip4\/127\.0\.0\.1\//)
-  assert.match((await voidLines(hub)).join(), /^access\.deny .* all come from this machine/)
-  for (const header of ['X-Forwarded-For: 198.51.100.7', 'Forwarded: for=x', 'Host: hub.test'])
+  const { call } = await hubOf(t)
+  const guarded = await hubOf(t, { access: { deny: ['127.9.0.0/16'] } })
+  assert.match(await guarded.call(), /^\/ip4\/127\.0\.0\.1\//)
+  for (const header of ['X-Forwarded-For: 198.51.100.7', 'Forwarded: for=x', 'Host: hub.test']) {
     assert.match(await call(header), unknown, header)
-  assert.equal(warnings.length, 2)
-  assert.deepEqual(await voidLines(hub), warnings.slice(1))
+    assert.equal(await guarded.call(header), 'refused', header)
+  }
+  assert.equal(guarded.warnings.length, 1)
+  assert.deepEqual(await voidLines(guarded.hub), guarded.warnings)
 })
 
 test('access.allow refuses unknown callers, although it lists loopback', async (t) => {

@@ -42,8 +42,6 @@ export interface ListenerOptions {
 export interface WebServerOptions {
   /** Networks of web servers that name their clients in X-Forwarded-For. */
   readonly trustedProxies?: readonly string[] | undefined
-  /** Whether to refuse a caller behind a web server for which no trusted proxy sends an address. */
-  readonly requiresAddress?: (() => boolean) | undefined
   /** The public addresses of the listeners. One that none of them has belongs to a web server. */
   readonly announced?: readonly string[] | undefined
 }

@@ -66,8 +66,7 @@ export function webCallers(options: WebCallerOptions): WebCallers {
     const via = caller.kind === 'unknown' ? caller.via : undefined
     if (via !== undefined)
       return admitted(unknownCallerPrefix + tcpAddress(via.host, via.port) + suffix)
-    const unknown = admitted(unknownCallerPrefix + remoteAddress)
-    return options.requiresAddress?.() === true ? undefined : unknown
+    return admitted(unknownCallerPrefix + remoteAddress)
   }
   return {
     admit,

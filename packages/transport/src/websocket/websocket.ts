@@ -87,7 +87,6 @@ export function websocket(options: WebSocketOptions = {}): StreamTransport {
       const callers = webCallers({
         admits: bounds.admits,
         trustedProxies: options.trustedProxies,
-        requiresAddress: options.requiresAddress,
         isBehindWebServer: (endsTls) =>
           announcesWebServer(options.announced ?? [], listening, endsTls),
       })
