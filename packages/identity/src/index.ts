@@ -47,11 +47,12 @@ export { type KeyFileOptions, loadAgentKeys, saveAgentKeys } from './key-file.ts
 export { type FileKeysOptions, fileKeys } from './keys/file-keys.ts'
 export { type HomeKeyFile, openHomeKey } from './keys/home-key.ts'
 export { openOrMake } from './keys/key-document.ts'
+export { readStoredKey, type StoredKey } from './keys/key-encryption.ts'
 export { checkKeyLabel } from './keys/key-label.ts'
 export { MemoryKey } from './keys/memory-key.ts'
 export { sealHome, sealingPassphrase } from './keys/provider-seal.ts'
 export { type PublicKey, publicKeyFrom } from './keys/public-key.ts'
-export { isSealedSecret, openSecret, sealSecret } from './keys/sealed-secret.ts'
+export { encryptPlainSecret, isSealedSecret, openSecret, sealSecret } from './keys/sealed-secret.ts'
 export {
   type KeyAlgorithm,
   type KeyEntry,

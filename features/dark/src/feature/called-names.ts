@@ -7,6 +7,7 @@ import { type FeatureHome, NodeError } from '@myelin/feature'
 import {
   type AgentId,
   type DocumentForm,
+  encryptPlainSecret,
   isSealedSecret,
   openSecret,
   parseAgentId,
@@ -61,7 +62,13 @@ export class CalledNames {
 
   /** Throws `NODE_HOME` if the document is damaged. */
   static async open(parts: CalledNamesParts): Promise<CalledNames> {
-    return new CalledNames(parts, await SharedDocument.open(parts.home.store, form))
+    const names = new CalledNames(parts, await SharedDocument.open(parts.home.store, form))
+    // These were stored before the home got its passphrase.
+    for (const [agent, name] of [...names.#document.entries]) {
+      const callerKey = encryptPlainSecret(name.callerKey, names.#sealing(agent))
+      if (callerKey !== undefined) await names.#document.put(agent, { ...name, callerKey })
+    }
+    return names
   }
 
   get agents(): readonly AgentId[] {

@@ -106,7 +106,7 @@ class FileKeys implements KeyProvider {
     // Otherwise, an attacker who can write the file could replace an encrypted key by a plain one.
     if (passphrase !== undefined && (document.argon2id ?? document.pbkdf2) === undefined)
       throw keyFileError(path, 'it is not encrypted, although a passphrase was given')
-    const associatedData = bindingOf(document)
+    const associatedData = signingKeyBinding(document)
     const secret = unsealDocument(document, { path, passphrase, associatedData })
     try {
       const key = keyOf(secret, path)
@@ -164,7 +164,11 @@ class FileKeys implements KeyProvider {
     const { algorithm } = key
     const about = { label, algorithm, publicKey: base64urlEncode(key.publicKey) }
     const secret = key.exportPkcs8()
-    const sealed = sealSecret(secret, { passphrase, random, associatedData: bindingOf(about) })
+    const sealed = sealSecret(secret, {
+      passphrase,
+      random,
+      associatedData: signingKeyBinding(about),
+    })
     wipe(secret)
     return { format: formatName, version: 1, ...about, ...sealed }
   }
@@ -208,10 +212,10 @@ function keyExists(label: string): IdentityError {
   return new IdentityError('IDENTITY_KEY_EXISTS', message, { kind: 'usage' })
 }
 
-type Described = Pick<SigningKeyDocument, 'label' | 'algorithm' | 'publicKey'>
+export type Described = Pick<SigningKeyDocument, 'label' | 'algorithm' | 'publicKey'>
 
 /** None of the three can contain a line break. */
-function bindingOf({ label, algorithm, publicKey }: Described): Uint8Array {
+export function signingKeyBinding({ label, algorithm, publicKey }: Described): Uint8Array {
   return utf8Encode([formatName, label, algorithm, publicKey].join('\n'))
 }
 

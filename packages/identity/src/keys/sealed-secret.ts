@@ -91,6 +91,19 @@ export function sealSecret(secret: Uint8Array, options: SealOptions): SealedSecr
   }
 }
 
+/** Encrypts a secret that was stored without a passphrase. Returns undefined if there is nothing to do. */
+export function encryptPlainSecret(
+  document: SealedSecret | undefined,
+  options: SealOptions,
+): SealedSecret | undefined {
+  if (document === undefined || options.passphrase === undefined) return undefined
+  const plain = openSecret(document, { ...options, passphrase: undefined })
+  if (!plain.ok) return undefined
+  const sealed = sealSecret(plain.value, options)
+  wipe(plain.value)
+  return sealed
+}
+
 /** Returns the secret, which the caller wipes. */
 export function openSecret(
   document: SealedSecret,

@@ -66,7 +66,8 @@ export class HomeDatabase {
     if (!existsSync(path) && isReadOnly(folder)) return undefined
     let database: Database | undefined
     try {
-      const pragmas = 'PRAGMA synchronous = NORMAL'
+      // An entry that was encrypted later must not stay readable in a free page.
+      const pragmas = 'PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON'
       database = Database.open(path, {
         access: 'shared',
         format: { version: 1, schema },

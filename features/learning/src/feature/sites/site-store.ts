@@ -18,7 +18,13 @@ import {
 } from '@myelin/base/check'
 import { canOthersChange } from '@myelin/command/surroundings'
 import { NodeError } from '@myelin/feature'
-import { type AgentId, isSealedSecret, openSecret, sealSecret } from '@myelin/identity'
+import {
+  type AgentId,
+  encryptPlainSecret,
+  isSealedSecret,
+  openSecret,
+  sealSecret,
+} from '@myelin/identity'
 import { coordinatorsMax } from './limits.ts'
 import { siteStore } from './names.ts'
 import { idOf, type Program, type ProgramId, programCheck, programFault } from './program.ts'
@@ -85,6 +91,15 @@ export class SiteStore {
       random,
       associatedData,
     })
+  }
+
+  /** Encrypts the variables if they were stored before the home got its passphrase. */
+  async encrypt(random: Random): Promise<void> {
+    const { passphrase } = this.#home
+    // A file that cannot be read is reported where it is needed.
+    const site = passphrase === undefined ? undefined : await this.site().catch(() => undefined)
+    const launch = encryptPlainSecret(site?.launch, { passphrase, random, associatedData })
+    if (site !== undefined && launch !== undefined) await this.saveSite({ ...site, launch })
   }
 
   launchOf(site: SiteRecord): Launch {

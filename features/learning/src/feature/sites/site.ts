@@ -43,9 +43,10 @@ export class Site {
     this.programs = new ProgramList(this.store, host.clock)
   }
 
-  start(): Promise<void> {
+  async start(): Promise<void> {
     this.runner ??= new SiteRunner(this.host, this.store, this.programs)
-    return this.runner.review()
+    await this.#mutex.run(this, () => this.store.encrypt(this.host.random))
+    await this.runner.review()
   }
 
   /** The first coordinator needs the whole setup, and a further one takes none. */

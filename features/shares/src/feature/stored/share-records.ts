@@ -4,10 +4,17 @@
 import { join } from 'node:path'
 import { describeError, type Random, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import { canOthersChange } from '@myelin/command/surroundings'
-import { isSealedSecret, openSecret, parseAgentId, sealSecret } from '@myelin/identity'
+import {
+  encryptPlainSecret,
+  isSealedSecret,
+  openSecret,
+  parseAgentId,
+  sealSecret,
+} from '@myelin/identity'
 import type { Check } from '@myelin/wire'
 import { inputError } from '../../errors.ts'
 import { storeName } from '../../names.ts'
+import type { SharesHost } from '../host.ts'
 import { planSchemas } from '../plan-schemas.ts'
 import { kindOfMethod, type Plan, type PlanTerms, targetOf } from '../share-plans.ts'
 
@@ -56,6 +63,18 @@ export function recordOf(plan: Plan, { passphrase }: Place, random: Random): Sha
     target: targetOf(plan),
     isPaused: false,
     ...(bytes && { sealed: sealSecret(bytes, { passphrase, random, associatedData }) }),
+  }
+}
+
+/** Encrypts the secrets that were stored before the home got its passphrase. */
+export async function encryptRecords(home: SharesHost['home'], random: Random): Promise<void> {
+  const { passphrase } = home
+  if (passphrase === undefined) return
+  for (const [title, one] of await readRecords(home)) {
+    if ('problem' in one) continue
+    const associatedData = utf8Encode(title)
+    const sealed = encryptPlainSecret(one.sealed, { passphrase, random, associatedData })
+    if (sealed !== undefined) await writeRecord(home, { ...one, sealed })
   }
 }
 

@@ -34,7 +34,7 @@ export class StoredShares {
   /** Only a daemon calls this. Resolves when each share has been tried. */
   start(): Promise<void> {
     this.#isOn = true
-    return this.#exclusively(async () => {})
+    return this.#exclusively(() => records.encryptRecords(this.#host.home, this.#host.random))
   }
 
   /** Stores a plan only if it can start, in the place of one with its title. */
