@@ -2,12 +2,12 @@
 // tlog-tiles, without the code under test.
 
 import assert from 'node:assert/strict'
-import { createHash } from 'node:crypto'
+import { createHash, generateKeyPairSync, sign } from 'node:crypto'
 import { cpSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
-import { test } from 'node:test'
+import { after, test } from 'node:test'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { agentLogKey, anchorCheckpoint, checkAnchors, openLog } from '@myelin/node/audit'
@@ -17,6 +17,15 @@ import { serve } from './anchor-services.ts'
 
 const hash = (...parts: Buffer[]) => createHash('sha256').update(Buffer.concat(parts)).digest()
 const splitOf = (count: number) => 2 ** (31 - Math.clz32(count - 1))
+
+const { publicKey, privateKey } = generateKeyPairSync('ed25519')
+const rawKey = Buffer.from(publicKey.export({ format: 'jwk' }).x ?? '', 'base64url')
+/** C2SP signed-note. */
+const keyId = hash(Buffer.from('mock\n\x01'), rawKey).subarray(0, 4)
+const keyFolder = mkdtempDisposableSync(join(tmpdir(), 'myelin-rekor-'))
+after(() => keyFolder.remove())
+const rekorKeyFile = join(keyFolder.path, 'rekor.pem')
+writeFileSync(rekorKeyFile, publicKey.export({ type: 'spki', format: 'pem' }))
 
 class MockRekor {
   readonly entries: Buffer[] = []
@@ -53,8 +62,9 @@ class MockRekor {
 
   get #checkpoint(): string {
     const { length } = this.entries
-    const signature = Buffer.alloc(68).toString('base64')
-    return `mock\n${length}\n${this.#root(0, length).toString('base64')}\n\n— mock ${signature}\n`
+    const text = `mock\n${length}\n${this.#root(0, length).toString('base64')}\n`
+    const signature = Buffer.concat([keyId, sign(null, Buffer.from(text), privateKey)])
+    return `${text}\n— mock ${signature.toString('base64')}\n`
   }
 
   #root(from: number, count: number): Buffer {
@@ -156,7 +166,12 @@ test('an agent closes while Rekor is silent, and ends its request', {
     seen.push('asked')
     response.on('close', () => seen.push('ended'))
   })
-  const audit = { mode: 'required', rekorUrl: server.url, anchorIntervalMs: 1000 } as const
+  const audit = {
+    mode: 'required',
+    rekorUrl: server.url,
+    rekorKeyFile,
+    anchorIntervalMs: 1000,
+  } as const
   const agent = await createAgent({ audit })
   await eventually(() => seen.length > 0)
   const closed = agent.close()
@@ -175,7 +190,12 @@ test('a log that was rolled back and has grown again does not count as anchored'
     const { method, url = '' } = request
     response.end(method === 'POST' ? JSON.stringify(mock.add(await json(request))) : mock.get(url))
   })
-  const audit = { mode: 'required', rekorUrl: server.url, anchorIntervalMs: 1000 } as const
+  const audit = {
+    mode: 'required',
+    rekorUrl: server.url,
+    rekorKeyFile,
+    anchorIntervalMs: 1000,
+  } as const
   const grow = async () =>
     (await createAgent({ home: at('home'), audit: { mode: 'required' } })).close()
   const saidBy = (lines: readonly { check?: string; state: string; says: string }[]) =>
@@ -254,7 +274,7 @@ test('a log that was rewritten between two shards does not pass', async () => {
   using older = await shard()
   using newer = await shard()
   const anchorAt = async (rekorUrl: string) => {
-    const audit = { mode: 'required', rekorUrl, anchorIntervalMs: 1000 } as const
+    const audit = { mode: 'required', rekorUrl, rekorKeyFile, anchorIntervalMs: 1000 } as const
     await using agent = await createAgent({ home: at('home'), audit })
     await eventually(() => 'index' in JSON.parse(readFileSync(at('home/audit-anchor'), 'utf8')))
     return agent.id

@@ -3,8 +3,9 @@
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
+import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -36,11 +37,26 @@ async function office(t: TestContext) {
     return stdout + stderr
   }
   const start = (line: string) => startMyelin(line.split(' '), options)
+  /** A home whose identity key is in a provider. The provider is asked before the file is read. */
+  const initProvided = async (): Promise<void> => {
+    await run('init lab')
+    renameSync(join(root, '.myelin/agent.key'), join(root, '.myelin/static.key'))
+  }
   const asked = (pattern: RegExp) =>
     eventually(() => proxy.asked.some((one) => pattern.test(one)), {
       what: `${pattern} at the proxy`,
     })
-  return { root, proxy, passwordFile, run, start, asked, options, closed: await freePort() }
+  return {
+    root,
+    proxy,
+    passwordFile,
+    run,
+    start,
+    initProvided,
+    asked,
+    options,
+    closed: await freePort(),
+  }
 }
 
 test(
@@ -74,8 +90,8 @@ test(
   'a service that fails on a refused login stays until the pause is over, or it is stopped',
   slow,
   async (t) => {
-    const { proxy, passwordFile, run, options, closed } = await office(t)
-    await run('init lab')
+    const { proxy, passwordFile, run, initProvided, options, closed } = await office(t)
+    await initProvided()
     writeFileSync(passwordFile, 'old')
     const up = `up --set keys.provider=vault --set keys.address=https://vault.test:${closed}`
     assert.match(await run(up), /not sent again for 15 min/)
@@ -103,12 +119,12 @@ test('settings with an error stop a command, because they may name a proxy', slo
 })
 
 test('the clients for a key server take the proxy', slow, async (t) => {
-  const { run, closed } = await office(t)
+  const { run, initProvided, closed } = await office(t)
   const vault = `--set keys.provider=vault --set keys.address=https://vault.test:${closed}`
   const lines = [`keys list ${vault}`, `ca init ${vault}`, `init lab ${vault}`]
   for (const line of lines)
     assert.match(await run(line), /KEYSTORE_PLACE.*through http:.*HTTP 503/, line)
-  await run('init lab')
+  await initProvided()
   assert.match(await run(`up ${vault}`), /KEYSTORE_PLACE.*through http:.*HTTP 503/)
 })
 
@@ -123,6 +139,8 @@ test(
       publicKey: new Uint8Array(32).fill(9),
     })
     await run('init lab')
+    const { publicKey } = generateKeyPairSync('ed25519')
+    writeFileSync(join(root, 'rekor.pem'), publicKey.export({ type: 'spki', format: 'pem' }))
     writeFileSync(
       join(root, 'myelin.toml'),
       `listen = ["/ip4/127.0.0.1/tcp/0", "/ip4/127.0.0.1/tcp/0/htx"]
@@ -133,6 +151,7 @@ acme = "https://acme.test:${closed}/directory"
 mode = "required"
 checkpointIntervalMs = 1000
 rekorUrl = "https://rekor.test:${closed}"
+rekorKeyFile = "rekor.pem"
 witnesses = ["https://witness.test:${closed}#${key}"]`,
     )
     await using agent = start('up')

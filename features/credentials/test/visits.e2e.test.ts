@@ -275,7 +275,7 @@ test('roles, the policy engine and the settings limit visitors further', async (
   await using scene = await visitScene({
     eva: {
       credentials: { accept: [...capabilities], roles: ['caller', 'proven'], visitsMax: 1 },
-      certificates: { attestedRoles: ['proven'], admission: 'accept' },
+      certificates: { attestedRoles: ['proven'], roles: ['caller'], admission: 'accept' },
       policy: {
         member: everything,
         proven: { ...everything, capabilities },
@@ -311,7 +311,7 @@ test('settings under which visits would be unsafe or impossible are refused', as
     createAgent({ ...inMesh, credentials: { accept, roles: ['x'] } }),
     /names "x"/,
   )
-  const certificates = { organizations: ['Example'] }
+  const certificates = { admission: 'accept', organizations: ['Example'] } as const
   await assert.rejects(
     createAgent({ ...inMesh, certificates, credentials: { accept } }),
     /get around/,

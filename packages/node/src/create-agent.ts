@@ -32,6 +32,7 @@ import type { CreateAgentOptions } from './agent/create-options.ts'
 import { withEarlierNames } from './agent/earlier-names.ts'
 import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
+import { withProtections } from './agent/protections.ts'
 import { startAgent } from './agent/start-agent.ts'
 import { avoidingHoles } from './agent/tunnel-route.ts'
 import { isAuditInUse } from './audit/late-audit.ts'
@@ -97,11 +98,16 @@ export async function createAgentForOneCall(options: CreateAgentOptions): Promis
 }
 
 async function compose(
-  { options, unmet, remember }: Start<CreateAgentOptions>,
+  start: Start<CreateAgentOptions>,
   { isStart = false, isCommand = !isStart }: { isStart?: boolean; isCommand?: boolean } = {},
 ): Promise<NodeAgent> {
-  const settings = { ...configurationOf(options), unmet, waitsForAudit: isStart, isCommand }
-  checkCamouflage(settings.configuration)
+  const loaded = configurationOf(start.options)
+  checkCamouflage(loaded.configuration)
+  const { options, unmet, remember } = await withProtections(start, loaded.configuration, {
+    isStart,
+    isCommand,
+  })
+  const settings = { ...loaded, unmet, waitsForAudit: isStart, isCommand }
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()

@@ -25,7 +25,10 @@ export async function askAgent(settings: AgentSettings): Promise<AgentReport> {
   const about = 'agent'
   const socket = join(home, 'control.sock')
   const { connectControl, restingHealth } = await import('@myelin/node')
-  const resting = () => restingHealth(home, configuration, { passphrase: settings.passphrase })
+  // The next start of such an agent is in its mesh again.
+  const mesh = { ...configuration.mesh, ...(settings.meshStart && { isOn: true }) }
+  const resting = () =>
+    restingHealth(home, { ...configuration, mesh }, { passphrase: settings.passphrase })
   const withoutOutbox = async () => (await resting()).filter(({ check }) => check !== 'outbox')
   try {
     await using control = await connectControl(home)

@@ -1,7 +1,8 @@
 // Rules about roles, and about the response to peers that misbehave.
 
-import { alarmSeverities, allows, type RoleRules } from '@myelin/guard'
-import type { Finding, Judge, Rule } from '../model/rule.ts'
+import { alarmSeverities, type RoleRules } from '@myelin/guard'
+import { attestationBypasses } from '@myelin/node/inspection'
+import type { Finding, Rule } from '../model/rule.ts'
 import type { Judged } from '../model/subject.ts'
 
 /** Callers of a dark domain, and dark domains that this agent calls, get these without any trust. */
@@ -49,9 +50,11 @@ export const policyRules: readonly Rule[] = [
     summary: 'Peers without attestation get roles that allow all that an attested role does.',
     mend: 'Add those roles to certificates.attestedRoles, or give such peers a narrower one.',
     judges: [
-      bypassBy('certificates.roles', () => true),
-      bypassBy('mesh.roles', ({ mesh }) => mesh.admission === 'accept'),
-      bypassBy('credentials.roles', ({ credentials }) => credentials.accept.length > 0),
+      (subject) =>
+        attestationBypasses(subject.settings, () => subject.rules().policy).map((source) => ({
+          setting: 'certificates.attestedRoles',
+          message: `${source} gives peers without attestation every right of an attested role.`,
+        })),
     ],
   },
   {
@@ -93,38 +96,6 @@ export const policyRules: readonly Rule[] = [
     ],
   },
 ]
-
-function bypassBy(source: string, isUsed: (settings: Judged['settings']) => boolean): Judge {
-  return (subject) => {
-    const { attestedRoles } = subject.settings.certificates
-    if (attestedRoles.length === 0 || !isUsed(subject.settings)) return undefined
-    const open = (subject.lookUp(source) as string[]).filter(
-      (role) => !attestedRoles.includes(role),
-    )
-    return (
-      open.length > 0 &&
-      attestedRoles.some((role) => isCovered(subject, role, open)) && {
-        setting: 'certificates.attestedRoles',
-        message: `${source} gives peers without attestation every right of an attested role.`,
-      }
-    )
-  }
-}
-
-/** A pattern is asked for like a name, so only one that is at least as wide allows it. */
-function isCovered(subject: Judged, name: string, by: readonly string[]): boolean {
-  const [role, { policy }] = [roleOf(subject, name), subject.rules()]
-  if (role === undefined) return false
-  const { resources = ['*'], capabilities = [], lends } = role
-  const others = by.map((one) => roleOf(subject, one))
-  return (
-    (['sends', 'receives'] as const).every((way) =>
-      role[way].every((type) => resources.every((one) => allows(policy, by, way, type, one))),
-    ) &&
-    capabilities.every((one) => others.some((other) => other?.capabilities?.includes(one))) &&
-    (lends !== true || others.some((other) => other?.lends))
-  )
-}
 
 function roleOf({ rules }: Judged, name: string): RoleRules | undefined {
   const { policy } = rules()

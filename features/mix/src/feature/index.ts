@@ -79,11 +79,7 @@ function isConfigured({ core, settings }: Host): boolean {
 async function preferMixes(host: Host): Promise<void> {
   const { fabric, core, home, settings } = host
   const { takesMixes } = await import('./mail-choice.ts')
-  const { mode } = settings.mix
-  const choice = {
-    mode: mode === 'balanced' && !isConfigured(host) ? 'performance' : mode,
-    trust: home.trust,
-  }
+  const choice = { mode: settings.mix.mode, trust: home.trust }
   fabric.mailbox.prefer((to) =>
     takesMixes({ ...choice, agent: { fabric, mesh: core.mesh } }, to) ? 'mix' : undefined,
   )

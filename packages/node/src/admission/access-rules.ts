@@ -1,7 +1,7 @@
 // The rules of the guard and its policy engine, as the configuration describes them.
 
 import { readFile } from 'node:fs/promises'
-import { describeError, type Logger } from '@myelin/base'
+import { describeError } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { defaultRules, type Policy, type PolicyEngine, type Rules } from '@myelin/guard'
 import { describeFault } from '../configuration/config-faults.ts'
@@ -44,25 +44,6 @@ export async function rulesOfFile(path: string, base: Rules): Promise<Rules> {
   const faults = read.faults.map(describeFault).join('; ')
   const message = `the policy file has errors: ${faults}`
   throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
-}
-
-/** A list of the policy file takes the place of its setting, and so can admit networks that the setting excludes. */
-export function replacedNetworks(base: Rules, { networks }: Rules): string[] {
-  const { allow, deny } = base.networks
-  const isWider = networks.allow.length === 0 || networks.allow.some((one) => !allow.includes(one))
-  return [
-    ...(allow.length > 0 && isWider ? ['access.allow'] : []),
-    ...(deny.some((one) => !networks.deny.includes(one)) ? ['access.deny'] : []),
-  ]
-}
-
-export function warnOfReplacedNetworks(base: Rules, rules: Rules, logger: Logger): void {
-  const settings = replacedNetworks(base, rules)
-  if (settings.length === 0) return
-  logger.log('warn', 'requirement-not-applied', {
-    settings: settings.join(', '),
-    reason: 'the list in the policy file replaces the setting; keep all networks in one of the two',
-  })
 }
 
 export async function engineOf(

@@ -24,13 +24,7 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { fileState } from '../configuration/file-state.ts'
 import type { Home } from '../home/home.ts'
-import {
-  checkAttestedRoles,
-  engineOf,
-  rulesOf,
-  rulesOfFile,
-  warnOfReplacedNetworks,
-} from './access-rules.ts'
+import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
 import { HybridPins } from './hybrid-pins.ts'
 import { KnownCertificates } from './known-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
@@ -78,7 +72,6 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const seen = path === undefined ? '' : await fileState(path)
   const rules = path === undefined ? base : await rulesOfFile(path, base)
   checkAttestedRoles(configuration, rules.policy)
-  warnOfReplacedNetworks(base, rules, logger)
   const watching: { anomalies?: AnomalyWatch } = {}
   const guard = new Guard({
     ...rules,
@@ -131,15 +124,18 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
         isVerified: ({ credentials }) => !!credentials && certificates.peers.counts(credentials),
       }),
   })
-  const adopt = (changed: Rules) => {
-    warnOfReplacedNetworks(base, changed, logger)
-    guard.replaceRules(changed)
+  const adopt = (changed: Rules) => guard.replaceRules(changed)
+  let current = configuration
+  const objections = async (rules: Rules) => {
+    const { objectionsToRules } = await import('../health/void-settings/void-settings.ts')
+    return await objectionsToRules(current, { policy, rules })
   }
   const reload =
     path === undefined
       ? undefined
-      : watchPolicyFile({ path, base: () => base, checkMs, clock, logger, adopt }, seen)
+      : watchPolicyFile({ path, base: () => base, checkMs, clock, logger, adopt, objections }, seen)
   const rebase = async (changed: Configuration) => {
+    current = changed
     base = rulesOf(changed, policy)
     if (path === undefined) return adopt(base)
     // If a file has errors, they have been reported, and the old rules stay in effect.

@@ -29,12 +29,14 @@ export interface PolicyWatchParts {
   readonly checkMs: number
   readonly clock: Clock
   readonly logger: Logger
+  /** Says why rules without errors cannot be adopted. */
+  objections(rules: Rules): Promise<readonly string[]>
   adopt(rules: Rules): void
 }
 
 /** Reads the file when it changes, until disposed. If it has errors, the old rules stay in effect. */
 export function watchPolicyFile(parts: PolicyWatchParts, seen: string): Disposable {
-  const { path, base, checkMs, clock, logger, adopt } = parts
+  const { path, base, checkMs, clock, logger, objections, adopt } = parts
   let [last, isOver] = [seen, false]
   let timer: Timer
   const check = async () => {
@@ -42,12 +44,12 @@ export function watchPolicyFile(parts: PolicyWatchParts, seen: string): Disposab
     if (state === last || isOver) return
     last = state
     const read = await readPolicyFile(path, base())
+    const faults = read.ok ? await objections(read.value) : read.faults.map(describeFault)
     if (isOver) return
-    if (read.ok) {
+    if (read.ok && faults.length === 0) {
       adopt(read.value)
       logger.log('info', 'policy-changed', { path, roles: Object.keys(read.value.policy) })
     } else {
-      const faults = read.faults.map(describeFault)
       logger.log('error', 'policy-refused', { path, faults, reason: 'the old rules stay' })
     }
   }

@@ -10,6 +10,7 @@ import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
 import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
 import { type PostQuantumPins, readFingerprint } from '../admission/post-quantum-pins.ts'
+import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import type { TrustedPeer } from './create-options.ts'
 
@@ -48,6 +49,19 @@ export async function addTrust(
     const before = trust.get(agent)
     if ((before !== undefined && !isOnlyRelay(before)) || isOut(agent)) continue
     await trust.add({ agent, roles: ['member'], source: 'configuration', addedMs })
+  }
+}
+
+/** Ends the trust that an entry of `peers` or `relay.use` has given, once that entry is gone. */
+export async function endFormerPeers(
+  trust: TrustStore,
+  { peers, relay }: Pick<Configuration, 'peers' | 'relay'>,
+): Promise<void> {
+  const [listed, relays] = [peersOf(peers), peersOf(relay.use)]
+  for (const entry of trust.list()) {
+    const { agent, source } = entry
+    const isNamed = listed.has(agent) || (isOnlyRelay(entry) && relays.has(agent))
+    if (source === 'configuration' && !isNamed) await trust.lapse(agent)
   }
 }
 

@@ -29,10 +29,11 @@ import { type KeptBinding, keepBinding, openPostQuantumKey } from '../home/post-
 import { openMailStore } from '../mailbox/agent-mail-store.ts'
 import { relaysInRecord, termsInRecord } from '../relay/agent-relay.ts'
 import type { configurationOf } from './agent-options.ts'
-import { addTrust } from './agent-peers.ts'
+import { addTrust, endFormerPeers } from './agent-peers.ts'
 import type { ConfiguredAgent } from './configured-agent.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import { OwnRecord, type OwnRecordParts } from './own-record.ts'
+import { isPlainAgent } from './protections.ts'
 import { PublicRecord } from './public-record.ts'
 
 /** What every step of creating an agent works with. */
@@ -76,6 +77,13 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   const home = await openAgentHome(creation)
   if (configuration.home !== undefined && options.store === undefined && !creation.isCommand)
     opened.use(claimHome(configuration.home))
+  const { passphrase } = options
+  if (passphrase !== undefined && !creation.isCommand) {
+    const { encryptHome } = await import('../home/home-encryption.ts')
+    const folder = options.store === undefined ? configuration.home : undefined
+    if (await encryptHome({ store: home.store, folder, passphrase, random }))
+      logger.log('info', 'home-encrypted', { reason: 'each later start needs this passphrase' })
+  }
   const certificates = opened.use(
     await AgentCertificates.open({
       ...creation,
@@ -126,10 +134,11 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   const { guard } = access
   const { trust = [] } = options
   const { pins } = access.postQuantum
+  if (!creation.isCommand) await endFormerPeers(home.trust, configuration)
   await addTrust({ trust: home.trust, pins, guard, clock, logger }, trust, configuration.peers)
   const mailKeys = opened.use(await MailKeys.open(keys, { store, random }, clock.wallMs()))
   const mailStore = options.mailStore ?? openMailStore({ configuration, random, logger, clock })
-  const place = { store, random, passphrase: options.passphrase }
+  const place = { store, random, passphrase }
   const hybridKey = await openHybridKey(place, configuration.keys.hybridRecords)
   const recordParts = recordPartsOf(creation, { home, mailKeys, meshTrust }, hybridKey)
   const record = new OwnRecord(recordParts)
@@ -159,8 +168,7 @@ export async function settingEffectsOf(
   { configuration, options, home, access }: Creation & Belongings,
   logger: Logger | undefined,
 ): Promise<SettingEffects | undefined> {
-  const isPlain = Object.keys(options).every((name) => name === 'name' || name === 'listen')
-  if (isPlain || options.isolation !== undefined) return undefined
+  if (isPlainAgent(options) || options.isolation !== undefined) return undefined
   const { SettingEffects } = await import('../health/setting-effects.ts')
   return await SettingEffects.open({ configuration, options, home, guard: access.guard, logger })
 }

@@ -67,7 +67,7 @@ export const ownSettings = {
     'Further addresses at which peers reach this agent, such as a forwarded port or a DNS name.',
     { default: [], form: addressForm, itemsMax: 4 },
   ),
-  peers: texts('Peers to trust and connect to from the start.', {
+  peers: texts('Peers to connect to from the start, and to trust while they are listed.', {
     default: [],
     form: peerAddressForm,
   }),

@@ -83,7 +83,14 @@ interface Draft extends DeclaredSettings {
   readonly faults: FaultList
 }
 
-const groupsWithDeadlines = ['delivery', 'pool', 'request', 'shutdown', 'session'] as const
+const groupsWithNotedDefaults = [
+  'audit',
+  'delivery',
+  'pool',
+  'request',
+  'shutdown',
+  'session',
+] as const
 const defaultOrigin: Origin = { kind: 'default', name: '' }
 
 const configurationSourcesRules: OptionRules<ConfigurationSources> = {
@@ -134,7 +141,7 @@ export function mergeConfiguration(sources: ConfigurationSources): {
       if (draft.origins.get(path) === defaultOrigin) draft.values.set(path, Object.freeze(value))
 
   const value = build(settings, '', draft.values) as Configuration
-  for (const name of groupsWithDeadlines) {
+  for (const name of groupsWithNotedDefaults) {
     const unset = Object.keys(value[name]).filter((key) => !draft.explicit.has(`${name}.${key}`))
     noteDefaults(value[name], unset)
   }

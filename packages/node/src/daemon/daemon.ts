@@ -11,7 +11,7 @@ import { type AnyFeature, NodeError } from '@myelin/feature'
 import type { MetricsServer } from '@myelin/gateway'
 import type { AgentId } from '@myelin/identity'
 import { startOf } from '../agent/agent-options.ts'
-import { addTrust, learnAddress, peersOf } from '../agent/agent-peers.ts'
+import { addTrust, endFormerPeers, learnAddress, peersOf } from '../agent/agent-peers.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { stopReturningTo } from '../agent/peer-return.ts'
@@ -69,7 +69,7 @@ export interface Daemon extends AsyncDisposable {
   readonly door: Door
   /**
    * Applies the settings that can change at run time, and returns those that cannot. Throws
-   * `NODE_CONFIGURATION` without `readAgain`.
+   * `NODE_CONFIGURATION` without `readAgain`, and if a setting of security would have no effect.
    */
   reload(): Promise<ReloadOutcome>
   /**
@@ -190,12 +190,17 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     const next = await readAgain()
     const outcome = compareSettings(configuration, next, parts.features)
     const start = await startOf({ ...next, home: parts.home, features: parts.features })
+    const { refuseWaitingProtections } = await import('../health/void-settings/waiting-settings.ts')
+    const { requireProtections } = await import('../health/void-settings/void-settings.ts')
+    refuseWaitingProtections(compareSettings(parts.configuration, next, parts.features).waiting)
+    await requireProtections(start.options, { features: parts.features })
     await agent.security.access.adopt(start.options)
     await start.remember(logger)
     const [before, after] = [peersOf(configuration.peers), peersOf(next.peers)]
     const { trust } = agent
     const { guard } = agent.security.access
     const { pins } = agent.security.access.postQuantum
+    await endFormerPeers(trust, { peers: next.peers, relay: agent.configuration.relay })
     await addTrust({ trust, pins, guard, clock, logger }, [], next.peers)
     for (const address of next.peers) learnAddress(agent, address)
     for (const peer of before) {
@@ -205,8 +210,7 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     }
     for (const peer of after) if (peer !== agent.id) keeper.keep(peer)
     configuration = next
-    const { waiting } = compareSettings(parts.configuration, next, parts.features)
-    await coreOf(agent)[settingEffects]?.reloaded(next, waiting)
+    await coreOf(agent)[settingEffects]?.reloaded(next)
     logger.log('info', 'settings-changed', { ...outcome })
     return outcome
   }

@@ -4,10 +4,12 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { describeError } from '@myelin/base'
+import { fileStore } from '@myelin/base/system'
 import type { FeatureHealth } from '@myelin/feature'
 import { countMail } from '@myelin/mailbox'
 import { certificatesIn } from '../certificates/certificate-material.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
+import { hasPlainKey } from '../home/home-encryption.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { restingAnchors } from './anchor-lines.ts'
 import { certificateLines, counted, deadLetterLine, diskLine, replaceFile } from './health-lines.ts'
@@ -28,11 +30,21 @@ export async function restingHealth(
   const { restingVoidSettingLines } = await import('./void-settings/void-settings.ts')
   return [
     await diskLine(home),
-    ...(await restingVoidSettingLines({ ...configuration, home }, options)),
+    ...(await restingVoidSettingLines({ ...configuration, home })),
+    ...(await passphraseLines(home, options.passphrase)),
     ...certificate,
     ...anchors,
     ...mailLines({ ...configuration, home }),
   ]
+}
+
+async function passphraseLines(
+  home: string,
+  passphrase: string | undefined,
+): Promise<FeatureHealth[]> {
+  if (passphrase === undefined || !(await hasPlainKey(fileStore(home)))) return []
+  const says = 'the keys are not encrypted; the next start with the passphrase encrypts them'
+  return [{ about: 'keys', check: 'passphrase', state: 'warning', says, mend: 'myelin up' }]
 }
 
 async function certificateOf(home: string, file: string | undefined): Promise<FeatureHealth[]> {

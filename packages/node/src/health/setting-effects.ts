@@ -9,11 +9,8 @@ import { voidByStoredKeys } from './void-settings/stored-keys.ts'
 import type { SettingFacts, VoidSetting } from './void-settings/void-setting.ts'
 import { voidSettingLines, warnOfVoidSettings } from './void-settings/void-settings.ts'
 
-const securityGroups =
-  /^(?:keys|crypto|session|tls|certificates|access|audit|metrics|proxy|onion|mix|htx|credentials)\./
-
 export interface SettingEffectsParts extends Pick<SettingFacts, 'configuration' | 'options'> {
-  readonly home: Pick<Home, 'store' | 'trust'>
+  readonly home: Pick<Home, 'store'>
   readonly guard: Pick<Guard, 'rules'>
   /** Undefined if the program has none. */
   readonly logger: Logger | undefined
@@ -26,7 +23,6 @@ export class SettingEffects {
   #configuration: Configuration
   #seenProxy: string | undefined
   #isServer = false
-  #waiting: readonly string[] = []
 
   private constructor(parts: SettingEffectsParts, ofStoredKeys: readonly VoidSetting[]) {
     this.#parts = parts
@@ -36,7 +32,7 @@ export class SettingEffects {
 
   /** The key files are read once, because the agent keeps the keys with which it has started. */
   static async open(parts: SettingEffectsParts): Promise<SettingEffects> {
-    return new SettingEffects(parts, await voidByStoredKeys(parts, parts.home.store))
+    return new SettingEffects(parts, await voidByStoredKeys(parts.configuration, parts.home.store))
   }
 
   lines(): Promise<FeatureHealth[]> {
@@ -49,12 +45,13 @@ export class SettingEffects {
     await warnOfVoidSettings(this.#facts(), { logger: this.#parts.logger, warned: this.#warned })
   }
 
-  /** Takes over the settings that a reload applies at once. `waiting` are the others that differ from the start. */
-  async reloaded(
-    { peers, rates, response, access: { allow, deny } }: Configuration,
-    waiting: readonly string[],
-  ): Promise<void> {
-    this.#waiting = waiting.filter((path) => securityGroups.test(path))
+  /** Takes over the settings that a reload applies at once. */
+  async reloaded({
+    peers,
+    rates,
+    response,
+    access: { allow, deny },
+  }: Configuration): Promise<void> {
     const access = { ...this.#configuration.access, allow, deny }
     this.#configuration = { ...this.#configuration, peers, rates, response, access }
     await this.warn()
@@ -68,15 +65,13 @@ export class SettingEffects {
   }
 
   #facts(): SettingFacts {
-    const { options, home, guard } = this.#parts
+    const { options, guard } = this.#parts
     return {
       configuration: this.#configuration,
       options,
       ofStoredKeys: this.#ofStoredKeys,
       rules: guard.rules,
-      trust: home.trust,
       isServer: this.#isServer,
-      waiting: this.#waiting,
       seenProxy: this.#seenProxy,
     }
   }

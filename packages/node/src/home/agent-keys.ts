@@ -77,11 +77,11 @@ export function keyFilesOf(provider: string): readonly [own: string, other: stri
   return provider === 'file' || provider === 'tpm' ? keyFileNames : [staticKeyFileName, keyFileName]
 }
 
-/** A new identity could not open the mail keys of the home, so none is created. */
+/** A new identity would make another agent of the home, so none is created. */
 async function refuseOtherProvider(store: Store, provider: string): Promise<void> {
   const [own, other] = keyFilesOf(provider)
   const has = async (name: string): Promise<boolean> => (await store.get(name)) !== undefined
-  if ((await has(own)) || !(await has(other)) || !(await has('mail.key'))) return
+  if ((await has(own)) || !(await has(other))) return
   throw homeError(
     `keys.provider is "${provider}", but this agent was created with another provider, and none imports a key; set it back, or use another home for a new agent`,
   )

@@ -20,16 +20,20 @@ const ownKeyNames: readonly string[] = [keyFileName, staticKeyFileName]
 /** What a crash leaves of an atomic write. */
 const leftoverForm = /\.key\.[0-9a-f]+\.tmp$/
 
-/** Throws `IDENTITY_PASSPHRASE`, and changes nothing, if a key has another passphrase already. */
-export async function encryptHome(parts: HomeEncryption): Promise<void> {
+/**
+ * Resolves with whether the home was plain. Throws `IDENTITY_PASSPHRASE`, and changes nothing, if a key
+ * has another passphrase already.
+ */
+export async function encryptHome(parts: HomeEncryption): Promise<boolean> {
   const { store, folder, passphrase, random } = parts
-  if (!(await hasPlainKey(store))) return
+  if (!(await hasPlainKey(store))) return false
   const keys = [...(await keysOf(store)).values()]
   for (const key of keys) key.check(passphrase)
   if (folder !== undefined)
     for (const name of await readdir(folder, { recursive: true }))
       if (leftoverForm.test(name)) await rm(join(folder, name), { force: true })
   for (const key of keys) if (!key.isEncrypted) await key.encrypt(passphrase, random)
+  return true
 }
 
 /** Whether the agent's own key can be read without a secret. Never rejects. */

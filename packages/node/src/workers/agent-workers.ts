@@ -24,6 +24,7 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import { httpRules } from '../configuration/http-rules.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { openHome } from '../home/home.ts'
+import { encryptHome } from '../home/home-encryption.ts'
 import { hybridKeyPrefix, openHybridKey } from '../home/hybrid-key.ts'
 import { openPostQuantumKey, postQuantumKeyPrefix } from '../home/post-quantum-key.ts'
 import { type AgentWorkers, WorkerGroup } from './worker-group.ts'
@@ -89,7 +90,9 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     { module: is.either(is.object, is.text), workers: is.number },
   )
   // Each worker checks the settings too, but by then the home has been changed.
-  configurationOf({ ...configuration, passphrase, policy })
+  const checked = { ...configuration, passphrase, policy }
+  const { requireProtections } = await import('../health/void-settings/void-settings.ts')
+  await requireProtections(configurationOf(checked).configuration, checked)
   checkWorkers(count, configuration.listen ?? [])
   checkAudit(configuration.audit?.mode)
   checkCipher(configuration.cipher)
@@ -102,6 +105,13 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     random: systemRandom,
     place: { ...configuration.keys, provider, label },
   })
+  if (passphrase !== undefined)
+    await encryptHome({
+      store: home.store,
+      folder: configuration.home,
+      passphrase,
+      random: systemRandom,
+    })
   await start.remember(silentLogger)
   // Each worker decrypts mail for the agent itself.
   const mailKeys = { store: home.store, random: systemRandom }

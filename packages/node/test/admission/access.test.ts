@@ -87,16 +87,15 @@ for (const [networks, replaced] of [
   ['allow = ["198.51.100.0/24", "203.0.113.0/24"]', 'access.allow'],
   ['deny = ["203.0.113.0/24", "192.0.2.0/24"]', undefined],
 ] as const)
-  test(`a policy file with ${networks} is said to replace ${replaced ?? 'nothing'}`, async (t) => {
+  test(`a policy file with ${networks} ${replaced ? `is refused beside ${replaced}` : 'adds to the settings'}`, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'myelin-policy-'))
     t.after(() => rm(folder, { recursive: true }))
     const policyFile = join(folder, 'policy.toml')
     await writeFile(policyFile, `[networks]\n${networks}\n`)
-    const { logger, next } = listener()
-    const warned = next('requirement-not-applied')
     const access = { policyFile, allow: ['198.51.100.0/24'], deny: ['192.0.2.0/24'] }
-    await using _agent = await createAgent({ logger, access })
-    assert.equal((await Promise.race([warned, undefined]))?.settings, replaced)
+    const starting = createAgent({ access })
+    if (replaced === undefined) await (await starting).close()
+    else await assert.rejects(starting, new RegExp(`${replaced} has no effect`))
   })
 
 test('an agent does not start with a broken policy file', async () => {

@@ -2,13 +2,22 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { silentLogger } from '@myelin/base'
+import { type MyelinError, silentLogger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import type { FeatureHealth } from '@myelin/feature'
 import { skipWithoutOpenssl } from '@myelin/fixtures/certificates/certificates'
-import { modulePath, pin, softHsm, softhsmMissing } from '@myelin/fixtures/keys/softhsm'
-import { createAgent, openHome, restingHealth, startDaemon } from '@myelin/node'
+import {
+  createAgent,
+  createAgentForOneCall,
+  type NodeAgent,
+  openHome,
+  restingHealth,
+  startDaemon,
+} from '@myelin/node'
+import { eventually } from '@myelin/testkit'
 import { configurationOf } from '../../src/agent/agent-options.ts'
 import { declaredSettings } from '../../src/configuration/declared-settings.ts'
 import { requiredSettings } from '../../src/requirements/requirement-list.ts'
@@ -70,8 +79,25 @@ async function whileStopped(home: string, settings: Settings): Promise<string[]>
   return voidOnes(await restingHealth(home, configurationOf(options).configuration, options))
 }
 
+/** The start names the setting and a way out, and leaves the home as it was. */
+async function checkRefusal(home: string, settings: Settings, setting: string): Promise<void> {
+  const contents = () => {
+    const files = readdirSync(home, { recursive: true, withFileTypes: true })
+    return files.flatMap((one) =>
+      one.isFile() ? readFileSync(join(one.parentPath, one.name)) : [],
+    )
+  }
+  const before = contents()
+  await assert.rejects(start(home, settings), ({ code, message }: MyelinError) => {
+    assert.equal(code, 'NODE_CONFIGURATION', message)
+    assert.match(message, new RegExp(`${setting}.* no effect .*; `))
+    return true
+  })
+  assert.deepEqual(contents(), before)
+}
+
 async function checkRow(setting: string, row: Row): Promise<void> {
-  const { beside = {}, namedUnless, refused, effect } = row
+  const { beside = {}, namedUnless, refusedUnless, refused, effect } = row
   const [home, changed] = [copyHome(), { ...beside, [setting]: row.value }]
   if (effect !== undefined || row.beside !== undefined) {
     await using earlier = await start(home, beside)
@@ -79,14 +105,17 @@ async function checkRow(setting: string, row: Row): Promise<void> {
   }
   if (refused !== undefined) return await assert.rejects(start(home, changed), refused)
   const stopped = await whileStopped(home, changed)
-  {
+  if (refusedUnless !== undefined) await checkRefusal(home, changed, setting)
+  else {
     await using later = await start(home, changed)
     assert.deepEqual(voidOnes((await later.agent.health()).lines), later.warnings)
     assert.deepEqual(stopped, later.warnings)
     assert.equal(names(later.warnings, setting), effect === undefined, later.warnings.join())
     if (effect !== undefined) return assert.equal(await effect[0](later.agent), effect[2], 'after')
   }
-  assert.ok(!names(await whileStopped(home, { ...changed, ...namedUnless }), setting))
+  assert.ok(
+    !names(await whileStopped(home, { ...changed, ...namedUnless, ...refusedUnless }), setting),
+  )
 }
 
 test('each setting of security has a row', { skip: skipWithoutOpenssl }, () => {
@@ -98,7 +127,7 @@ test('each setting of security has a row', { skip: skipWithoutOpenssl }, () => {
 })
 
 for (const [setting, row] of Object.entries(rows)) {
-  const outcome = row.effect ? 'has its effect' : row.refused ? 'is refused' : 'is named'
+  const outcome = row.effect ? 'has its effect' : row.namedUnless ? 'is named' : 'is refused'
   test(`${setting}, changed on an existing home, ${outcome}`, slow, () => checkRow(setting, row))
 }
 
@@ -109,95 +138,163 @@ test('an agent with the defaults names no setting', slow, async () => {
   assert.deepEqual(started.warnings, [])
 })
 
-test('combinations that leave a setting without effect are named', slow, async () => {
+test('combinations that leave less protection than they ask for are refused', slow, async () => {
   const { files, file } = scene ?? assert.fail()
   const deny = { 'access.deny': ['192.0.2.0/24'] }
   const identity = { 'tls.certificateFile': files.cert, 'tls.keyFile': files.key }
-  const hub = { listen: [`${loopback}/ws`], announce: ['/dns/hub.test/tcp/443/tls/ws'] }
-  const byAddress = file(
-    'ip.cedar',
-    'permit (principal, action, resource) when { context has ip };',
-  )
+  const anchoring = { 'audit.mode': 'required', 'audit.rekorUrl': 'https://127.0.0.1:1' }
+  const attested = {
+    'certificates.admission': 'accept',
+    'certificates.attestedRoles': ['observer'],
+  }
+  const roles = file('roles.toml', '[roles.own]\nsends = ["*"]\nreceives = ["*"]')
   const cases: readonly (readonly [string, Settings])[] = [
     ['tls.certificateFile', identity],
     ['tls.versionMin', { ...identity, listen: [`${loopback}/htx`], 'tls.versionMin': '1.3' }],
     ['tls.suites', { 'tls.suites': ['ECDHE-RSA-AES256-GCM-SHA384'] }],
     ['tls.caFile', { 'tls.caFile': files.ca, 'tls.ca': 'PEM' }],
+    ['access.deny', { ...deny, announce: ['/dns/hub.test/tcp/4001'] }],
+    ['access.deny', { ...deny, listen: [`${loopback}/ws`] }],
+    ['access.deny', { ...deny, 'dtn.isOn': true, 'dtn.listen': [`${loopback}/tcpcl`] }],
+    ['access.deny', { ...deny, 'access.policyFile': file('open.toml', '[networks]\ndeny = []') }],
+    [
+      'the option policy',
+      { 'access.policyFile': roles, policy: { own: { sends: [], receives: [] } } },
+    ],
+    ['htx.acme', { listen: [`${loopback}/ws/htx`], 'htx.acme': 'letsencrypt' }],
+    ['audit.rekorUrl', anchoring],
+    ['audit.timestampUrl', { ...anchoring, 'audit.timestampUrl': 'https://127.0.0.1:1' }],
+    ['certificates.attestedRoles', { ...attested, 'certificates.roles': ['member'] }],
+  ]
+  const home = copyHome()
+  for (const [setting, settings] of cases) await checkRefusal(home, settings, setting)
+})
+
+test('harmless combinations are named, and are no fault', slow, async () => {
+  const { files, file } = scene ?? assert.fail()
+  const hub = { listen: [`${loopback}/ws`], announce: ['/dns/hub.test/tcp/443/tls/ws'] }
+  const byAddress = file(
+    'ip.cedar',
+    'permit (principal, action, resource) when { context has ip };',
+  )
+  const slower = file('slower.toml', '[rates.peer]\nmessagesPerSecond = 9')
+  const cases: readonly (readonly [string, Settings])[] = [
     [
       'certificates.roles',
       { 'certificates.admission': 'accept', 'certificates.roles': ['wroker'] },
     ],
-    ['access.deny', { ...deny, announce: ['/dns/hub.test/tcp/4001'] }],
-    ['access.deny', { ...deny, ...hub, 'access.trustedProxies': ['10.0.0.5'] }],
-    ['access.deny', { ...deny, 'dtn.isOn': true, 'dtn.listen': [`${loopback}/tcpcl`] }],
-    ['access.deny', { ...deny, 'access.policyFile': file('open.toml', '[networks]\ndeny = []') }],
+    ['access.deny', { ...hub, 'access.deny': ['192.0.2.0/24'] }],
     ['access.cedarFile', { ...hub, 'access.cedarFile': byAddress }],
     ['rates.networkMessagesPerSecond', { ...hub, 'rates.networkMessagesPerSecond': 10 }],
-    ['htx.acme', { listen: [`${loopback}/ws/htx`], 'htx.acme': 'letsencrypt' }],
+    ['rates.messagesPerSecond', { 'access.policyFile': slower, 'rates.messagesPerSecond': 10 }],
     ['htx.browser', { 'htx.browser': 'chromium-133', 'htx.templateFile': files.secret }],
+    ['audit.keepDays', { 'audit.mode': 'off', 'audit.keepDays': 30 }],
   ]
   const home = copyHome()
-  for (const [setting, settings] of cases)
-    assert.ok(names(await whileStopped(home, settings), setting), JSON.stringify(settings))
+  for (const [setting, settings] of cases) {
+    const lines = await restingHealth(
+      home,
+      configurationOf(optionsOf(home, settings)).configuration,
+    )
+    assert.ok(names(voidOnes(lines), setting), setting)
+    assert.ok(!lines.some(({ state }) => state === 'fault'), setting)
+  }
 })
 
 test('a program without a logger gets a warning of the process', slow, async () => {
   const warned = once(process, 'warning')
-  await using _agent = await createAgent({
-    home: copyHome(),
-    tls: { requestCert: true },
-    listen: [loopback],
-  })
+  const quic = { requireCookie: true }
+  await using _agent = await createAgent({ home: copyHome(), quic, listen: [loopback] })
   const [{ code, message }] = await warned
   assert.equal(code, 'SETTING_WITHOUT_EFFECT')
-  assert.match(message, /^tls\.requestCert has no effect because .*; listen on /)
+  assert.match(message, /^quic\.requireCookie has no effect because .*; listen on /)
 })
 
-test('a provider that makes another agent of a home that has never run is named', {
-  ...slow,
-  skip: slow.skip || softhsmMissing,
-}, async () => {
-  softHsm().addToken('agents')
-  const secretFile = scene?.file('pin', pin)
-  const settings = { keys: { provider: 'pkcs11', modulePath, secretFile } }
-  const home = `${copyHome()}-new`
-  await (await openHome({ path: home, random: systemRandom })).close()
-  assert.ok(names(await whileStopped(home, settings), 'keys.provider'))
-  await using started = await start(home, settings)
-  assert.ok(names(started.warnings, 'keys.provider'))
+test('a command with such a setting works on the home, and calls no peer', slow, async () => {
+  const { peer } = scene ?? assert.fail()
+  await using agent = await createAgentForOneCall({ home: copyHome(), audit: { keepDays: 30 } })
+  await assert.rejects(agent.connect(peer.addresses[0] as string), /myelin doctor/)
+  assert.equal(await agent.trust.remove(peer.id), true)
 })
 
-test('a daemon names a peer that stays trusted after it has left the settings', slow, async () => {
-  const home = copyHome()
-  const { id } = scene?.site ?? assert.fail()
-  const settingsWith = (peers: readonly string[]) => configurationOf({ home, peers }).configuration
-  let next = settingsWith([`/memory/away/p2p/${id}`])
-  const readAgain = async () => next
-  const configuration = settingsWith([])
-  await using daemon = await startDaemon({ configuration, home, logger: silentLogger, readAgain })
-  const named = async (): Promise<string[]> => voidOnes((await daemon.agent.health()).lines)
-  await daemon.reload()
-  assert.deepEqual(await named(), [])
-  next = configuration
-  await daemon.reload()
-  assert.match((await named()).join(), new RegExp(`^peers has no effect on ${id}`))
-  await daemon.agent.trust.add({ agent: id, roles: ['member'], source: 'manual', addedMs: 0 })
-  assert.deepEqual(await named(), [])
-})
+test(
+  'a provider that would make another agent of a home that has never run is refused',
+  slow,
+  async () => {
+    const home = `${copyHome()}-new`
+    await (await openHome({ path: home, random: systemRandom })).close()
+    await checkRefusal(home, { 'keys.provider': 'pkcs11' }, 'keys.provider')
+  },
+)
 
-test('a setting that a reload cannot apply is named until it is taken back', slow, async () => {
-  const home = copyHome()
+async function daemonOf(home: string, first: object = {}) {
   const settingsWith = (options: object) => configurationOf({ home, ...options }).configuration
-  const configuration = settingsWith({})
-  let next = settingsWith({ audit: { mode: 'required' } })
+  let next = settingsWith(first)
   const readAgain = async () => next
-  await using daemon = await startDaemon({ configuration, home, logger: silentLogger, readAgain })
-  const named = async (): Promise<string[]> => voidOnes((await daemon.agent.health()).lines)
-  for (const _ of [1, 2]) {
-    await daemon.reload()
-    assert.match((await named()).join(), /^audit\.mode has no effect yet/)
+  const daemon = await startDaemon({ configuration: next, home, logger: silentLogger, readAgain })
+  const reloadWith = (options: object) => {
+    next = settingsWith(options)
+    return daemon.reload()
   }
-  next = configuration
-  await daemon.reload()
-  assert.deepEqual(await named(), [])
+  return { agent: daemon.agent, reloadWith, [Symbol.asyncDispose]: daemon.close }
+}
+
+test('trust from peers ends with its entry, at a reload and at a start', slow, async () => {
+  const home = copyHome()
+  await using other = await createAgent({ listen: [loopback] })
+  const peers = other.addresses
+  {
+    await using daemon = await daemonOf(home, { peers })
+    await other.trust.add({ agent: daemon.agent.id, roles: ['member'] })
+    await daemon.agent.connect(other.id)
+    await daemon.reloadWith({})
+    assert.equal(daemon.agent.trust.get(other.id), undefined)
+    await eventually(() => other.peers().length === 0)
+    await daemon.reloadWith({ peers })
+    await daemon.agent.connect(other.id)
+  }
+  const isTrustedBy = async (creating: Promise<NodeAgent>): Promise<boolean> => {
+    await using agent = await creating
+    return agent.trust.get(other.id) !== undefined
+  }
+  assert.equal(await isTrustedBy(createAgent({ home, peers })), true)
+  // A command does not know the options of the last start.
+  assert.equal(await isTrustedBy(createAgentForOneCall({ home })), true)
+  assert.equal(await isTrustedBy(createAgent({ home })), false)
+  assert.equal(await isTrustedBy(createAgent({ home, relay: { use: peers } })), true)
+  assert.equal(await isTrustedBy(createAgent({ home })), false)
+  assert.equal(await isTrustedBy(createAgent({ home, peers, trust: [{ agent: other.id }] })), true)
+  assert.equal(await isTrustedBy(createAgent({ home })), true)
+})
+
+test('a reload that would leave a protection without effect changes nothing', slow, async () => {
+  const listen = [`${loopback}/ws`]
+  await using daemon = await daemonOf(copyHome(), { listen })
+  const { guard } = daemon.agent.security.access
+  const rates = { messagesPerSecond: 7 }
+  await assert.rejects(
+    daemon.reloadWith({ listen, rates, audit: { mode: 'required' } }),
+    /audit\.mode.*restart/,
+  )
+  await assert.rejects(
+    daemon.reloadWith({ listen, rates, access: { deny: ['192.0.2.0/24'] } }),
+    /access\.deny has no effect/,
+  )
+  assert.notEqual(guard.rules.rates.messagesPerSecond, 7)
+  assert.deepEqual((await daemon.reloadWith({ listen, rates, name: 'later' })).waiting, ['name'])
+  assert.equal(guard.rules.rates.messagesPerSecond, 7)
+})
+
+test('a running agent refuses a policy file that would drop a denied network', slow, async () => {
+  const policyFile = scene?.file('later.toml', '') ?? assert.fail()
+  const events: string[] = []
+  const logger = {
+    ...silentLogger,
+    log: (_level: string, event: string) => void events.push(event),
+  }
+  const access = { policyFile, policyCheckMs: 100, deny: ['192.0.2.0/24'] }
+  await using agent = await createAgent({ access, logger })
+  writeFileSync(policyFile, '[networks]\ndeny = []')
+  await eventually(() => events.includes('policy-refused'))
+  assert.deepEqual(agent.security.access.guard.rules.networks.deny, access.deny)
 })

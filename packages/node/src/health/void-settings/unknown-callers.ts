@@ -25,13 +25,13 @@ export async function voidByUnknownCallers(facts: SettingFacts): Promise<VoidSet
   const proxy = unnamedWebServer(configuration) ?? seenProxy?.split('/')[2]
   if (proxy !== undefined) {
     const { trustedProxies } = configuration.access
-    const isNamed = trustedProxies.length > 0
-    const isRefused = allow.length > 0 || (isNamed && deny.length > 0)
+    const isRefused = lists.length > 0 || byAddress.includes('access.cedarFile')
     const isListed =
       isIP(proxy) !== 0 && addressList('access.trustedProxies', trustedProxies)(proxy)
     found.push({
+      kind: 'harmless',
       settings: [...lists, ...byAddress],
-      reason: `on the real addresses of callers behind the web server${isIP(proxy) ? ` at ${proxy}` : ''}, because they are unknown; ${isRefused ? 'such callers are refused' : 'they can connect from any network'}`,
+      reason: `on the real addresses of callers behind the web server${isIP(proxy) ? ` at ${proxy}` : ''}, because they are unknown; ${isRefused ? 'such callers are refused' : 'they share the rate of one network'}`,
       mend: isListed
         ? 'let that server set X-Forwarded-For, and give agents on its machine a listener with TCP or a Unix socket'
         : `if that server is yours, let it set X-Forwarded-For, and add ${proxy} to access.trustedProxies; see docs/guides/company-networks.md`,
@@ -41,12 +41,14 @@ export async function voidByUnknownCallers(facts: SettingFacts): Promise<VoidSet
     deny.some((one) => !/^(?:127\.|::1\b)/.test(one))
   )
     found.push({
+      kind: 'unprotected',
       settings: ['access.deny'],
       reason: 'on callers, because all come from this machine, also those behind a web server',
       mend: 'let the web server set X-Forwarded-For, and add it to access.trustedProxies',
     })
   if (isBehindTcpProxy(configuration))
     found.push({
+      kind: 'unprotected',
       settings: [...lists, ...byAddress],
       reason:
         'on callers of the announced TCP address, because they arrive through a proxy on this machine',
@@ -55,9 +57,10 @@ export async function voidByUnknownCallers(facts: SettingFacts): Promise<VoidSet
   const { dtn, bitchat } = configuration
   if ((dtn.isOn || bitchat.radios.length > 0) && dtn.listen.length > 0 && !dtn.requireTls)
     found.push({
+      kind: 'unprotected',
       settings: lists,
       reason: 'on dtn.listen, which takes bundles from any network',
-      mend: 'set dtn.requireTls to true, or close that port with a firewall',
+      mend: 'set dtn.requireTls to true, or empty dtn.listen',
     })
   return found
 }
@@ -95,5 +98,5 @@ function isBehindTcpProxy({ listen, announce, access }: Configuration): boolean 
 
 async function asksForAddress(cedarFile: string | undefined): Promise<boolean> {
   const text = cedarFile === undefined ? '' : await readFile(cedarFile, 'utf8').catch(() => '')
-  return /\bcontext\s*(?:\.|has\s)\s*ip\b/.test(text)
+  return text !== '' && (await import('@myelin/guard/cedar')).readsAddress(text)
 }

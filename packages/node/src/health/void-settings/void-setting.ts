@@ -3,12 +3,16 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyFeature } from '@myelin/feature'
 import type { Policy, Rules } from '@myelin/guard'
-import type { TrustStore } from '@myelin/identity'
 import type { Configuration } from '../../configuration/config-settings.ts'
 import { declaredSettings } from '../../configuration/declared-settings.ts'
 import { settingAt } from '../../configuration/setting-paths.ts'
 
 export interface VoidSetting {
+  /**
+   * `unprotected`: the agent would have less protection than the settings ask for, so it does not
+   * start. `harmless`: a leftover, or the agent refuses more than it was asked to.
+   */
+  readonly kind: 'unprotected' | 'harmless'
   readonly settings: readonly string[]
   /** Completes "… has no effect". */
   readonly reason: string
@@ -21,7 +25,6 @@ export interface VoidSetting {
 /** The options of `createAgent` that matter here. */
 export interface ProgramOptions {
   readonly features?: readonly AnyFeature[] | undefined
-  readonly passphrase?: string | undefined
   readonly policy?: Policy | undefined
   readonly certificates?: { readonly chain?: string | undefined } | undefined
   readonly mesh?: { readonly key?: string | undefined } | undefined
@@ -35,15 +38,13 @@ export interface SettingFacts {
   /** What the key files of the home leave without effect. */
   readonly ofStoredKeys: readonly VoidSetting[]
   readonly rules: Rules
-  /** Only of a running agent. */
-  readonly trust?: Pick<TrustStore, 'list'>
   /**
-   * Whether an empty `listen` counts. It does not for a program that only calls others, nor for a
-   * stopped agent, whose next start may name addresses.
+   * Whether an empty `listen` counts. It only ever brings a warning, because an agent without
+   * callers needs no protection from them.
    */
   readonly isServer: boolean
-  /** Settings of security that a reload has read, and that need a restart. */
-  readonly waiting?: readonly string[]
+  /** The agent of one call or task, which does not stand in for the home's agent in its mesh. */
+  readonly isCommand?: boolean | undefined
   /** The address of a web server through which an unknown caller has come since the start. */
   readonly seenProxy?: string | undefined
 }

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:tls'
-import type { NodeAgent } from '@myelin/node'
+import { hasPassphrase, type NodeAgent } from '@myelin/node'
 import { settingAt } from '../../../src/configuration/setting-paths.ts'
 import { coreOf } from '../../../src/control/known-machines.ts'
 import { loopback, type Row, type Rows, type Scene, succeeds } from './scene.ts'
@@ -38,13 +38,16 @@ async function versionWith(agent: NodeAgent, options: object): Promise<string | 
   return version
 }
 
+const isEncrypted = ({ configuration }: NodeAgent): Promise<boolean> =>
+  hasPassphrase(configuration.home ?? '')
+
 export function keyRows({ files }: Scene): Rows {
-  const pkcs11 = { namedUnless: { 'keys.provider': 'pkcs11' } }
-  const vault = { namedUnless: { 'keys.provider': 'vault' } }
+  const pkcs11 = { refusedUnless: { 'keys.provider': 'pkcs11' } }
+  const vault = { refusedUnless: { 'keys.provider': 'vault' } }
   return {
-    passphrase: { value: 'a long passphrase', namedUnless: { passphrase: undefined } },
-    'keys.provider': { value: 'pkcs11', refused: /keys\.provider .*none imports a key/ },
-    'keys.label': { value: 'second', ...pkcs11 },
+    passphrase: { value: 'a long passphrase', effect: [isEncrypted, false, true] },
+    'keys.provider': { value: 'pkcs11', refused: /keys\.provider .*no provider imports a key/ },
+    'keys.label': { value: 'second', namedUnless: pkcs11.refusedUnless },
     'keys.modulePath': { value: files.secret, ...pkcs11 },
     'keys.tokenLabel': { value: 'token', ...pkcs11 },
     'keys.address': { value: 'https://127.0.0.1:1', ...vault },
@@ -55,7 +58,7 @@ export function keyRows({ files }: Scene): Rows {
     'keys.postQuantum': {
       beside: { 'keys.postQuantum': 'ml-dsa-65' },
       value: 'ml-dsa-87',
-      namedUnless: { 'keys.postQuantum': 'ml-dsa-65' },
+      refusedUnless: { 'keys.postQuantum': 'ml-dsa-65' },
     },
     'keys.hybridRecords': {
       value: true,
@@ -104,7 +107,7 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
   const listen = [`${loopback}/tls`]
   const identity = { 'tls.certificateFile': files.cert, 'tls.keyFile': files.key }
   const server = { ...identity, listen }
-  const verifying = { namedUnless: { 'certificates.admission': 'accept' } }
+  const verifying = { refusedUnless: { 'certificates.admission': 'accept' } }
   const evidence = {
     beside: { 'certificates.chainFile': files.cert },
     namedUnless: { 'certificates.chainFile': undefined },
@@ -117,10 +120,10 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
     'tls.systemAuthorities': {
       beside: { 'tls.rejectUnauthorized': false },
       value: true,
-      namedUnless: { 'tls.rejectUnauthorized': true },
+      refusedUnless: { 'tls.rejectUnauthorized': true },
     },
-    'tls.pins': { beside: server, value: [pin], namedUnless: { 'tls.requestCert': true } },
-    'tls.requestCert': { value: true, namedUnless: server },
+    'tls.pins': { beside: server, value: [pin], refusedUnless: { 'tls.requestCert': true } },
+    'tls.requestCert': { value: true, refusedUnless: server },
     'tls.rejectUnauthorized': { value: false, effect: [reaches(tlsPeer), false, true] },
     'tls.versionMin': { beside: server, value: '1.3', effect: [overTls12, 'TLSv1.2', null] },
     'tls.suites': {
@@ -140,7 +143,7 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
     },
     'certificates.keyFile': { value: files.key, namedUnless: evidence.beside },
     'certificates.revocation': { value: 'hard', ...verifying },
-    'certificates.roles': { value: ['observer'], ...verifying },
+    'certificates.roles': { value: ['observer'], namedUnless: verifying.refusedUnless },
     'certificates.attestedRoles': { value: ['member'], refused: /certificates\.admission/ },
     'certificates.evidenceTcti': { value: 'device', ...evidence },
     'certificates.evidenceCommand': { value: files.secret, ...evidence },
@@ -199,7 +202,7 @@ export function accessRows({ file, peer }: Scene): Rows {
     'rates.bytesPerDay': {
       beside: { 'access.policyFile': file('rates.toml', '[rates.peer]\nmessagesPerSecond = 9\n') },
       value: 1000,
-      namedUnless: { 'access.policyFile': undefined },
+      refusedUnless: { 'access.policyFile': undefined },
     },
     'rates.networkMessagesPerSecond': ofGuard('networkRates.messagesPerSecond', 100, undefined),
   }
@@ -207,7 +210,7 @@ export function accessRows({ file, peer }: Scene): Rows {
 
 export function auditRows({ file, files }: Scene): Rows {
   const logging = { 'audit.mode': 'best-effort' }
-  const whileOff = { namedUnless: logging }
+  const whileOff = { refusedUnless: logging }
   const anchoring = { ...logging, 'audit.rekorUrl': 'https://127.0.0.1:1' }
   const stamping = { ...anchoring, 'audit.timestampUrl': 'https://127.0.0.1:1' }
   const witness = `https://127.0.0.1:1#witness+1a2b3c4d+BA${'A'.repeat(42)}`
@@ -222,13 +225,13 @@ export function auditRows({ file, files }: Scene): Rows {
     'audit.quorum': {
       beside: logging,
       value: 2,
-      namedUnless: { 'audit.witnesses': [witness, witness.replace(':1#', ':2#')] },
+      refusedUnless: { 'audit.witnesses': [witness, witness.replace(':1#', ':2#')] },
     },
     'audit.rekorUrl': { value: 'https://127.0.0.1:1', refused: /no audit log to anchor/ },
-    'audit.rekorKeyFile': { value: files.secret, namedUnless: anchoring },
+    'audit.rekorKeyFile': { value: files.secret, refusedUnless: anchoring },
     'audit.timestampUrl': { value: 'https://127.0.0.1:1', refused: /only anchors are stamped/ },
-    'audit.timestampRootFile': { value: files.ca, namedUnless: stamping },
-    'audit.anchorIntervalMs': { value: 1000, namedUnless: anchoring },
+    'audit.timestampRootFile': { value: files.ca, refusedUnless: stamping },
+    'audit.anchorIntervalMs': { value: 1000, refusedUnless: anchoring },
     'audit.keepDays': { value: 30, ...whileOff },
     'audit.personalFields': { value: ['peer_id'], ...whileOff },
   }

@@ -64,7 +64,7 @@ export function networkRows({ files, port, capture, tlsPeer }: Scene): Rows {
 export function hidingRows({ files, peer, site, port, capture }: Scene): Rows {
   const inMesh = { namedUnless: { 'mesh.isOn': true } }
   const visited = { namedUnless: { 'credentials.accept': ['compression'] } }
-  const behindSite = { namedUnless: { listen: [`${loopback}/htx`] } }
+  const behindSite = { refusedUnless: { listen: [`${loopback}/htx`] } }
   const ordering = { namedUnless: { 'htx.acme': 'letsencrypt' } }
   const [siteAddress = ''] = site.addresses
   const sitePort = Number(/(\d+)\/htx/.exec(siteAddress)?.[1])
@@ -109,8 +109,8 @@ export function hidingRows({ files, peer, site, port, capture }: Scene): Rows {
     'onion.rotateBytes': { value: 4096, ...inMesh },
     'onion.delayMs': { value: 10, ...inMesh },
     'mix.delayMs': { value: 500, ...inMesh },
-    'mix.coverMs': { value: 1000, ...inMesh },
-    'mix.mode': { value: 'balanced', ...inMesh },
+    'mix.coverMs': { value: 1000, refusedUnless: inMesh.namedUnless },
+    'mix.mode': { value: 'balanced', refusedUnless: inMesh.namedUnless },
     'mix.keyExchange': { value: 'sphinx', ...inMesh },
     'mix.authorities': { value: [peer.id], ...inMesh },
     'mix.listed': { value: [peer.id], ...inMesh },
@@ -124,7 +124,7 @@ export function hidingRows({ files, peer, site, port, capture }: Scene): Rows {
     'htx.site': { value: 'http://127.0.0.1:1', ...behindSite },
     'htx.name': { value: 'site.test', ...behindSite },
     'htx.port': { value: 8443, ...behindSite },
-    'htx.acme': { value: 'https://127.0.0.1:1', refused: /set htx\.name/ },
+    'htx.acme': { value: 'https://127.0.0.1:1', ...behindSite },
     'htx.acmeEmail': { value: 'ann@example.org', ...ordering },
     'htx.acmePort': { value: 8080, ...ordering },
     // Chromium's ClientHello has the extension for application settings, with h2.
@@ -135,7 +135,7 @@ export function hidingRows({ files, peer, site, port, capture }: Scene): Rows {
     'htx.ech': {
       beside: { 'htx.browser': 'none' },
       value: ['site.test=AEX+DQBB'],
-      namedUnless: { 'htx.browser': 'chromium-133' },
+      refusedUnless: { 'htx.browser': 'chromium-133' },
     },
     'htx.covers': {
       beside: { 'tls.caFile': files.ca },

@@ -19,8 +19,10 @@ export interface Row {
   readonly value: unknown
   /** Settings that the agent had before the change, and keeps. */
   readonly beside?: Settings
-  /** The start and the health report name the setting. With these further settings, they do not. */
+  /** It is harmless: the start and the health report name the setting. With these further settings, they do not. */
   readonly namedUnless?: Settings
+  /** The start is refused, and the health report names the setting. With these further settings, it does not. */
+  readonly refusedUnless?: Settings
   /** The error of the start. */
   readonly refused?: RegExp
   /** What to observe, with its result before and after the change. */
