@@ -16,7 +16,9 @@ import { webSite } from '../../src/feature/server/web-site.ts'
 
 type Answer = { status: number; headers: IncomingHttpHeaders; body: string }
 
+const dotfiles = ['.env', '.git/config', '.git/index.html', 'a b/.htpasswd', '.well-known/.secret']
 const files = [
+  ...dotfiles,
   'index.html',
   'a b/index.html',
   'app.mjs',
@@ -26,7 +28,7 @@ const files = [
 ]
 
 async function folderSite(t: TestContext, version: string) {
-  const top = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'site-')))
+  const top = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), '.site-')))
   const folder = join(top, 'www')
   for (const name of files) {
     fs.mkdirSync(dirname(join(folder, name)), { recursive: true })
@@ -102,6 +104,12 @@ for (const version of ['HTTP/1.1', 'HTTP/2']) {
     const seen = ({ status, headers, body }: Answer) => [status, Object.keys(headers), body]
     const missing = seen(await ask('/missing'))
     const hidden = ['/home', '/home/', '/home/agent.key', '/../outside', '/%2e%2e/outside']
+    hidden.push(
+      ...dotfiles.map((name) => encodeURI(`/${name}`)),
+      '/.git',
+      '/%2eenv',
+      '/a%20b/../.env',
+    )
     for (const path of [...hidden, '/app.mjs/', '/%', '/%00'])
       assert.deepEqual(seen(await ask(path, { range: 'bytes=0-1' })), missing, path)
     assert.equal(missing[0], 404)

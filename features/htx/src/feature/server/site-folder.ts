@@ -58,18 +58,24 @@ function find(folder: string, url: string): Found | undefined {
     const [asked = '/'] = url.split('?')
     // An absolute path does not lead above its root.
     const below = normalize(`/${decodeURIComponent(asked)}`)
+    const names = below.split(sep).filter(Boolean)
+    if (names.some(isHidden)) return undefined
     const named = join(resolve(folder), below)
     const isFolder = statSync(named).isDirectory()
     const path = isFolder ? join(named, 'index.html') : named
     // A folder without a page is not found either, because its name could give a home away.
     if (!statSync(path).isFile() || secretOfFile(path) !== undefined) return undefined
     if (!isFolder || asked.endsWith('/')) return { path }
-    const names = below.split(sep).filter(Boolean).map(encodeURIComponent)
     const query = url.slice(asked.length).replace(/[^!-~]/g, encodeURIComponent)
-    return { location: `${['', ...names].join('/')}/${query}` }
+    return { location: `${['', ...names.map(encodeURIComponent)].join('/')}/${query}` }
   } catch {
     return undefined
   }
+}
+
+/** Such as `.env` and `.git`. RFC 8615 gives `.well-known` to the public. */
+function isHidden(name: string): boolean {
+  return name.startsWith('.') && name !== '.well-known'
 }
 
 function sendFile(
@@ -81,6 +87,7 @@ function sendFile(
   // The package goes on in a later turn, in which it neither expects HTTP/2 to throw nor catches that.
   const ifPresent = <Given extends readonly unknown[]>(handler: (...given: Given) => unknown) =>
     within(answer, (...given: Given) => hasLeft(answer) || handler(...given))
+  // The path is absolute, and the folder itself may lie below one with a dot.
   const sending = send(asked, encodeURIComponent(path), { dotfiles: 'allow', index: false })
   const sendFound = sending.send.bind(sending)
   sending.send = ifPresent((found: string, info?: Stats) => sendFound(found, info))
