@@ -35,7 +35,6 @@ export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLin
   const before = readPorts(await store.get(fileName))
   const after = { ...before }
   const lines: HealthLine[] = []
-  const open = new Set<string>()
   const listen = async (address: string) => {
     const given = Number(portForm.exec(address)?.[0])
     const [kept, ...spare] = before[address] ?? []
@@ -55,16 +54,15 @@ export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLin
         lines.push(movedLine(wanted, port))
       }
     }
-    open.add(address)
   }
-  await listenOnAll({ addresses, logger, listen })
+  await listenOnAll({ addresses, listen })
   const text = JSON.stringify(after)
   if (text !== JSON.stringify(before))
     await store.put(fileName, utf8Encode(text)).catch((error: unknown) => {
       const says = `the port will change at the next start, because ${fileName} cannot be written: ${describeError(error)}`
       lines.push({ check: 'port', state: 'warning', says, mend: 'check the disk of the home' })
     })
-  return [...lines, ...addresses.filter((one) => !open.has(one)).map(missingLine)]
+  return lines
 }
 
 /** Takes any free port if all of these are taken. */
@@ -106,14 +104,5 @@ function movedLine(wanted: number, port: number): HealthLine {
     state: 'warning',
     says: `port ${wanted} was taken, so the agent listens on port ${port}; peers that know only the usual port cannot call it`,
     mend: `free port ${wanted} and restart the agent, or name port ${port} with --listen`,
-  }
-}
-
-function missingLine(address: string): HealthLine {
-  return {
-    check: 'port',
-    state: 'warning',
-    says: `the agent does not listen on ${address}, because the machine did not have that address at its start`,
-    mend: 'bring that network up and restart the agent, or name another address with --listen',
   }
 }

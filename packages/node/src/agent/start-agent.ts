@@ -50,18 +50,19 @@ export async function startAgent(parts: StartParts): Promise<void> {
   if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
   if (configuration.quic.fallBackToTcp)
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
-  const listening = { addresses: listenAddresses(configuration), logger }
+  const addresses = listenAddresses(configuration)
   const { keepsPorts: movesNamedPorts } = configuration
-  if (movesNamedPorts || (hasHome && listening.addresses.some((one) => /p\/0(?:\/|$)/.test(one)))) {
+  if (movesNamedPorts || (hasHome && addresses.some((one) => /p\/0(?:\/|$)/.test(one)))) {
     const { listenOnKeptPorts } = await import('./kept-ports.ts')
     agent.portHealth = await listenOnKeptPorts({
-      ...listening,
+      addresses,
+      logger,
       agent,
       movesNamedPorts,
       features: agent.features.features,
       store: home.store,
     })
-  } else await listenOnAll({ ...listening, listen: (address) => agent.listen(address) })
+  } else await listenOnAll({ addresses, listen: (address) => agent.listen(address) })
   const { isolated, offers } = agent.features
   if (isolated !== undefined) await agent.listen(isolated.address)
   if (agent.libp2p !== undefined) await listenOverLibp2p(agent, agent.libp2p, logger)
