@@ -41,6 +41,11 @@ export function isCamouflaged(address: string): boolean {
   return [siteAddress, behindLocalProxy, withinMachineOrSessions].some((form) => form.test(address))
 }
 
+/** Whether one of these listeners is behind a web site, and no other shows itself in the network. */
+export function isOnlyBehindSite(listen: readonly string[]): boolean {
+  return listen.some((one) => !withinMachineOrSessions.test(one)) && listen.every(isCamouflaged)
+}
+
 /** Whether an address contains the secret with which an agent is found behind its web site. */
 export function hasSiteCode(address: string): boolean {
   return /\/htx\/(?!p2p\/)/.test(address)

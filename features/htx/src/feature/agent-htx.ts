@@ -8,7 +8,6 @@ import { type AllDuties, type FeatureHost, NodeError, type ValueOf } from '@myel
 import { openHomeKey } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 import type { StreamTransport, TlsIdentity, TlsTransportOptions } from '@myelin/transport'
-import { isCamouflaged } from '@myelin/transport/hidden-address'
 import type { HttpRules } from '@myelin/transport/http'
 import type { SiteCertificate } from './acme/site-certificate.ts'
 import { forgetCaller } from './duties.ts'
@@ -123,15 +122,12 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
 }
 
 function exposureOf({ fabric, core }: HtxHost): ExposureFacts {
-  const { addresses, hiding } = fabric
-  const networked = addresses.filter((address) => /^\/(?:ip|dns|libp2p)/.test(address))
   const isPlain = ({ transport }: PeerInfo) => !quietTransports.includes(transport)
   return {
-    isBehindSiteOnly: networked.length > 0 && networked.every(isCamouflaged),
     hasStrictPeer: [...fabric.sessions().values()].some(({ peer }) =>
       peer.addresses.includes(onlyCamouflagedEntry),
     ),
-    isRequired: hiding.isCamouflaged,
+    isRequired: fabric.hiding.isCamouflaged,
     isInMesh: core.mesh !== undefined,
     plainSessions: fabric.peers().filter(isPlain).length,
   }

@@ -29,8 +29,6 @@ export function siteHealth(facts: SiteFacts): readonly HealthLine[] {
 }
 
 export interface ExposureFacts {
-  /** Whether each address on which the agent listens is behind the site. */
-  readonly isBehindSiteOnly: boolean
   /** Whether the record of a peer behind a site asks for camouflage. */
   readonly hasStrictPeer: boolean
   readonly isRequired: boolean
@@ -39,17 +37,13 @@ export interface ExposureFacts {
   readonly plainSessions: number
 }
 
-/** An agent that listens only behind a site most likely wants to hide its own calls, too. */
+/** The plain sessions of this agent can point an observer to a peer that hides. */
 export function exposureHealth(facts: ExposureFacts): readonly HealthLine[] {
   const { plainSessions } = facts
   const line = { check: 'camouflage', figures: { plain_sessions: plainSessions } }
   if (facts.isRequired) return [{ ...line, state: 'ok', says: 'all connections are camouflaged' }]
-  if (!(facts.isBehindSiteOnly || facts.hasStrictPeer) || (plainSessions === 0 && !facts.isInMesh))
-    return []
-  const reason = facts.isBehindSiteOnly
-    ? 'the agent listens only behind a web site'
-    : 'a peer requires camouflage'
-  const says = `${reason}, but this agent calls others without camouflage; such sessions now: ${plainSessions}`
+  if (!facts.hasStrictPeer || (plainSessions === 0 && !facts.isInMesh)) return []
+  const says = `a peer requires camouflage, but this agent calls others without camouflage; such sessions now: ${plainSessions}`
   return [
     { ...line, state: 'warning', says, mend: 'set htx.isRequired to true, here and at its peers' },
   ]

@@ -19,7 +19,7 @@ export const htxSettings = group(
   'HTTPS camouflage (HTX): an agent behind a web site; see docs/guides/https-camouflage.md.',
   {
     isRequired: flag(
-      'Send nothing into the network but connections behind web sites: no plain sessions, multicast or UDP.',
+      'Send nothing into the network but connections behind web sites: no plain sessions, multicast or UDP. True by default if all listeners are behind one.',
       { default: false },
     ),
     site: text(

@@ -55,7 +55,7 @@ export class Hiding {
   require(address: string): void {
     if (this.allows(address)) return
     throw hiddenError(
-      'this agent has htx.isRequired, so it uses only addresses with /htx over TCP; use such an address, or unset htx.isRequired',
+      'this agent has htx.isRequired, so it uses only addresses with /htx over TCP; use such an address, or set htx.isRequired to false',
     )
   }
 

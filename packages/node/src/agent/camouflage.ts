@@ -55,6 +55,6 @@ export function checkCamouflage(configuration: Configuration): void {
     return value !== undefined && exposes(value, configuration) ? path : []
   })
   if (exposing.length === 0) return
-  const message = `htx.isRequired is set, but these settings would cause traffic without camouflage: ${exposing.join(', ')}; remove them, or use addresses with /htx over TCP and servers with TLS`
+  const message = `htx.isRequired is set, or follows from listeners that are all behind a web site, but these settings would cause traffic without camouflage: ${exposing.join(', ')}; remove them, use addresses with /htx over TCP and servers with TLS, or set htx.isRequired to false`
   throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
 }

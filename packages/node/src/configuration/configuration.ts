@@ -7,6 +7,7 @@ import { isPlainObject } from '@myelin/base'
 import { checkOptions, is, nearestName, type OptionRules } from '@myelin/base/options'
 import type { AnyFeature } from '@myelin/feature'
 import { type Group, quote } from '@myelin/feature'
+import { isOnlyBehindSite } from '@myelin/transport/hidden-address'
 import { featureList } from '../features/feature-list.ts'
 import { declaresSetting } from '../features/later-names.ts'
 import { type ConfigurationFault, FaultList, type Origin } from './config-faults.ts'
@@ -139,6 +140,10 @@ export function mergeConfiguration(sources: ConfigurationSources): {
   if (draft.values.get('crypto.isFips') === true)
     for (const [path, value] of Object.entries(fipsDefaults))
       if (draft.origins.get(path) === defaultOrigin) draft.values.set(path, Object.freeze(value))
+
+  const listen = draft.values.get('listen') as readonly string[]
+  if (draft.origins.get('htx.isRequired') === defaultOrigin && isOnlyBehindSite(listen))
+    draft.values.set('htx.isRequired', true)
 
   const value = build(settings, '', draft.values) as Configuration
   for (const name of groupsWithNotedDefaults) {

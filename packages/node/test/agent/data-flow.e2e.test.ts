@@ -37,7 +37,7 @@ before(async () => {
   if (skip) return
   const { radio } = await freeArea()
   alice = opened.use(await radioAgent('alice', [radio]))
-  bob = opened.use(await radioAgent('bob', [radio], { ...site, home }))
+  bob = opened.use(await radioAgent('bob', [radio], { ...site, home, htx: { isRequired: false } }))
   await Promise.all([trust(alice, bob), trust(bob, alice)])
   const sockets = new Set<Socket>()
   const tap = createServer((near) => {

@@ -90,22 +90,23 @@ test('a peer that learns of the camouflage forgets the plain addresses from befo
   assert.deepEqual(ann.sessions.known(hub.id)?.addresses, record.addresses.slice(1))
 })
 
-test('an agent that listens only behind a site warns of its plain sessions', async () => {
-  await using hub = await createAgent({ listen: [behindProxy] })
-  await using ann = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0/ws'] })
-  const line = async () => (await hub.health()).lines.find(({ check }) => check === 'camouflage')
-  assert.equal(await line(), undefined)
-  await hub.join(await ann.invite())
-  assert.deepEqual(
-    [(await line())?.state, (await line())?.figures],
-    ['warning', { plain_sessions: 1 }],
-  )
-})
-
 test('a member that calls a camouflaged agent without htx.isRequired is warned', async () => {
   await using hub = await createAgent({ htx, listen: [behindProxy] })
   await using ann = await createAgent({ mesh: { isOn: true } })
   await ann.join(await hub.invite())
   const line = (await ann.health()).lines.find(({ check }) => check === 'camouflage')
   assert.equal(line?.state, 'warning')
+})
+
+test('listeners that are all behind a web site require camouflage, unless the owner declines', async () => {
+  const site = '/ip4/127.0.0.1/tcp/0/ws/htx'
+  const isRequired = (options: CreateAgentOptions): boolean =>
+    configurationOf(options).configuration.htx.isRequired
+  assert.equal(isRequired({ listen: [site, '/unix/agent.sock'] }), true)
+  assert.equal(isRequired({ listen: [site], htx: { isRequired: false } }), false)
+  for (const listen of [[], ['/unix/agent.sock'], [site, '/ip4/127.0.0.1/tcp/4001']])
+    assert.equal(isRequired({ listen }), false)
+  await using plain = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
+  await using hidden = await createAgent({ listen: [site] })
+  await assert.rejects(hidden.join(await plain.invite()), /htx\.isRequired/)
 })
