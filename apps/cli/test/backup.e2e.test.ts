@@ -33,8 +33,10 @@ test('a backup has the settings of the daemon, and a restore overwrites none', {
   await daemon.line(/agent-started/)
   const saving = ['backup', place('saved'), '--home', place('old/.myelin')]
   const plain = await runMyelin(saving.with(1, place('plain')), { cwd: root })
-  assert.equal(plain.code, 0, plain.stderr)
-  assert.match(plain.stderr, /only the keys in this backup are encrypted/)
+  assert.match(plain.stderr, /has a passphrase; set MYELIN_PASSPHRASE .* --unencrypted/)
+  // The refusal has left no folder, which would be in the way.
+  const asked = await runMyelin([...saving.with(1, place('plain')), '--unencrypted'], { cwd: root })
+  assert.deepEqual([plain.code, asked.code], [2, 0], asked.stderr)
   const saved = await runMyelin(saving, { ...before, cwd: root })
   assert.equal(saved.code, 0, saved.stderr)
 

@@ -1,13 +1,13 @@
 // myelin backup: saves an agent or an authority while it runs, so that it can be restored.
 
-import { agentOptions, defineCommand } from '@myelin/command'
+import { agentOptions, defineCommand, usageError } from '@myelin/command'
 import { type AgentRequest, loadAgentSettings, passphraseOf } from '../agent/agent-home.ts'
 
 export const backup = defineCommand({
   name: 'backup',
   summary: 'Back up an agent, or an authority, to a folder while it runs.',
   details: [
-    'Saves the home and the settings: configuration files, policy and mesh key. If MYELIN_PASSPHRASE is set, it encrypts the backup. Otherwise the backup holds the keys as they are, so keep the folder safe.',
+    'Saves the home and the settings: configuration files, policy and mesh key. If MYELIN_PASSPHRASE is set, it encrypts the backup, and a home with a passphrase needs it. Otherwise the backup holds the keys as they are, so keep the folder safe.',
     'Groups are not saved, because their message keys must not be used twice. After a restore, let a member invite the agent again.',
   ],
   options: {
@@ -31,15 +31,14 @@ export const backup = defineCommand({
         ? await agentSource({ options, environment })
         : { folder: options.ca, missing: [] }
     const passphrase = options.unencrypted ? undefined : passphraseOf(environment)
+    if (passphrase === undefined && !options.unencrypted && (await hasPassphrase(source.folder)))
+      throw usageError(
+        `${source.folder} has a passphrase; set MYELIN_PASSPHRASE to encrypt the backup, or pass --unencrypted to leave all but its keys readable`,
+      )
     const saved = await saveFolder({ ...source, passphrase, target: operands.folder })
     const { kind, files, left, settings, isEncrypted } = saved
     for (const { setting, path } of missing)
       output.note(`warning: ${setting} names ${path}, which does not exist`)
-    // A scheduled job that has never needed the passphrase must not be left without backups.
-    if (!isEncrypted && !options.unencrypted && (await hasPassphrase(source.folder)))
-      output.note(
-        'warning: only the keys in this backup are encrypted; set MYELIN_PASSPHRASE to encrypt all of it',
-      )
     output.result({ folder: operands.folder, kind, files, left, settings, isEncrypted }, () => [
       `saved ${files} files of the ${kind} in ${source.folder} to ${operands.folder}`,
       ...(isEncrypted ? ['encrypted with MYELIN_PASSPHRASE, which a restore needs'] : []),
