@@ -34,8 +34,8 @@ export interface ChallengeOptions {
   readonly samples?: number | undefined
   /** Refuses any other model, before a row is sent. */
   readonly commitment?: string | undefined
-  /** Refuses a model that predicts another column. */
-  readonly target?: string | undefined
+  /** The column that the model has to predict. Its owner could otherwise choose an easy one. */
+  readonly target: string
   readonly signal?: AbortSignal | undefined
   /** Called when the owner is asked for a proof, and when it has arrived. */
   readonly onProgress?: ((progress: ChallengeProgress) => void) | undefined
@@ -80,11 +80,13 @@ export async function challenge(
   options: ChallengeOptions,
 ): Promise<ProvedScore> {
   const { worker, random } = parts
-  const { atLeast, samples: count = samplesPerProof, signal, onProgress } = options
+  const { atLeast, target: named, samples: count = samplesPerProof, signal, onProgress } = options
   if (!(typeof atLeast === 'number' && atLeast >= 0 && atLeast < 1))
     throw scoreError('SCORE_OPTION', 'the score to reach is a share from 0 to below 1, such as 0.9')
   if (!Number.isInteger(count) || count < 1 || count > samplesMax)
     throw scoreError('SCORE_OPTION', `a challenge has 1 to ${samplesMax} samples`)
+  if (typeof named !== 'string')
+    throw scoreError('SCORE_OPTION', 'name the column that the model has to predict as "target"')
 
   const offer = await ask(parts, {}, offerForm)
   const commitment = commitmentOf(offer.model, offer.schema)
@@ -92,7 +94,6 @@ export async function challenge(
   const target = schema.target.name
   if (commitment !== (options.commitment ?? commitment))
     throw scoreError('SCORE_MODEL', `the owner has committed to another model, ${commitment}`)
-  const named = options.target ?? target
   // A table may have two columns that differ only in letter case, and then the exact name counts.
   const isOther =
     named !== target && table.columns.includes(named) && table.columns.includes(target)

@@ -17,10 +17,13 @@ test('a peer that the owner has not allowed gets no proof', async () => {
   await assert.rejects(ann.scores.allow(bob.id, 1), /has no model/)
   assert.match((await ann.scores.commit(levelModel())).commitment, /^[0-9a-f]{64}$/)
   await assert.rejects(ann.scores.allow('bob' as never, 1), /agent id/)
-  await assert.rejects(bob.scores.challenge(ann.id, levelTable(100), { atLeast: 0.9 }), {
-    code: 'SCORE_REFUSED',
-    message: /not_allowed/,
-  })
+  await assert.rejects(
+    bob.scores.challenge(ann.id, levelTable(100), { atLeast: 0.9, target: 'state' }),
+    {
+      code: 'SCORE_REFUSED',
+      message: /not_allowed/,
+    },
+  )
 })
 
 test('a true proof about other samples is refused', { tags: ['slow'] }, async () => {
@@ -29,7 +32,7 @@ test('a true proof about other samples is refused', { tags: ['slow'] }, async ()
   const replay = encodeJson({ ...offer, right: Number(right), proof: otherProof.proof })
   await using worker = scoreWorker()
   const parts = { ask: async () => replay, worker, random: systemRandom }
-  await assert.rejects(challenge(parts, levelTable(100), { atLeast: 0.01 }), {
+  await assert.rejects(challenge(parts, levelTable(100), { atLeast: 0.01, target: 'state' }), {
     code: 'SCORE_PROOF',
     message: /its proof is false/,
   })

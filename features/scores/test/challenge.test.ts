@@ -57,7 +57,11 @@ async function scene(proofs: number, beforeProof?: () => unknown) {
       lie = (one: Json) => one,
     ) => {
       const ask = async (call: Uint8Array) => encodeJson(lie(await answer(call)))
-      return challenge({ ask, worker: newWorker(), random }, table, { atLeast: 0.9, ...options })
+      return challenge({ ask, worker: newWorker(), random }, table, {
+        atLeast: 0.9,
+        target: 'state',
+        ...options,
+      })
     },
   }
 }
@@ -83,6 +87,7 @@ test('the lower end of the interval decides, over as many proofs as the samples 
 test('a challenge that cannot succeed spends no proof', async () => {
   const { run, tasks } = await scene(1)
   await assert.rejects(run({ commitment: 'ab'.repeat(32) }), /committed to another model/)
+  await assert.rejects(run({ target: undefined as never }), { code: 'SCORE_OPTION' })
   await assert.rejects(run({ target: 'level' }), /predicts another column, "state"/)
   await assert.rejects(run({ samples: 30 }), /30 samples cannot show a score of 0.9/)
   await assert.rejects(run({ samples: 101 }, levelTable(200)), /need 2 proofs.*allows you 1/)

@@ -101,7 +101,7 @@ test(
     )
     await owner.line(/"event":"ready"/)
 
-    const words = `model challenge ann --at-least 0.6 --json --commitment ${JSON.parse(committed).commitment}`
+    const words = `model challenge ann --target kind --at-least 0.6 --json --commitment ${JSON.parse(committed).commitment}`
     challenge = () => bob.run(...words.split(' '), '--data', join(ann.folder, 'test.csv'))
     let ended: RunResult | undefined
     verdict = challenge().then((result) => (ended = result))

@@ -55,7 +55,10 @@ async function ours(cache: string, open: AsyncDisposableStack): Promise<Contende
       bytes = answer.length
       return answer
     }
-    const { right } = await challenge({ ask, worker, random }, levelTable(100), { atLeast: 0.9 })
+    const { right } = await challenge({ ask, worker, random }, levelTable(100), {
+      atLeast: 0.9,
+      target: 'state',
+    })
     assert.equal(right, 100)
     return [answeredMs - askedMs, performance.now() - answeredMs, bytes]
   }

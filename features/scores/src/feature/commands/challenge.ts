@@ -31,16 +31,18 @@ export const modelChallenge = defineCommand({
     target: {
       kind: 'text',
       value: 'COLUMN',
-      describes: 'Refuse a model that predicts another column.',
+      describes: 'The column that the model has to predict.',
     },
     ...tableOptions,
     ...agentOptions,
   },
   operands: { peer: { describes: 'Name or id of the owner.' } },
-  examples: ['myelin model challenge ann --data test.csv --at-least 0.9'],
+  examples: ['myelin model challenge ann --data test.csv --target diagnosis --at-least 0.9'],
   run: async ({ operands: { peer }, options, host, output, signal }) => {
     const { data, commitment, target, 'at-least': share = '' } = options
     if (data === undefined) throw usageError('name your table with --data FILE')
+    if (target === undefined)
+      throw usageError('name the column that the model has to predict with --target COLUMN')
     if (!/^0(?:\.\d+)?$/.test(share))
       throw usageError('--at-least needs a share below 1, such as 0.9')
     const samples = numberOption('samples', options.samples, { min: 1, max: samplesMax })
