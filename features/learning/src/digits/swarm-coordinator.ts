@@ -21,7 +21,7 @@ import { finiteOr, weightsToBytes } from '../federated.ts'
 import { type Network, networkFromWeights } from '../network.ts'
 import { receiptAction, receiptMessage } from '../receipts/receipt-checker.ts'
 import { issueReceipts } from '../receipts/round-receipt.ts'
-import { demandDigitDefences } from '../rounds/defences.ts'
+import { demandDefences } from '../rounds/defences.ts'
 import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
 import type { OnTurn, RoundResult, SwarmEvent } from '../rounds/events.ts'
 import { dismissWorkers } from '../rounds/farewell.ts'
@@ -117,8 +117,7 @@ type Report = TrainedRound & { readonly before: Float32Array }
  */
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
   checkOptions('runSwarmCoordinator', options, coordinatorRules)
-  const warning = demandDigitDefences(options.plan, options.random)
-  if (warning !== undefined) options.logger.log('warn', 'defence-ignored', { reason: warning })
+  demandDefences('digits', options.plan, options.random)
   using training = new SwarmTraining(options)
   return await training.run()
 }

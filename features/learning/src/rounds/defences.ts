@@ -68,15 +68,3 @@ export function demandDefences(task: TaskName, plan: Plan, random?: unknown): vo
   const mend = 'masks and noise need a source of randomness; pass "random"'
   demand(!needsRandom || random !== undefined, 'LEARNING_OPTION_INVALID', mend)
 }
-
-/**
- * Released programs pass `runSwarmCoordinator` options that have no effect beside others. Returns a warning for those.
- * Noise that nobody would add is refused, since the epsilon would be false.
- */
-export function demandDigitDefences(plan: Plan, random: unknown): string | undefined {
-  const hasMeanOnly = plan.hasSecondServer || plan.privacy?.noiseBy
-  const idle = plan.isPrivate ? 'hasSecondServer' : hasMeanOnly ? 'rule' : undefined
-  demandDefences('digits', { ...plan, ...(idle && { [idle]: undefined }) }, random)
-  const conflict = conflictIn('digits', { ...plan, compression: undefined }, { name: String })
-  return conflict && `${idle} has no effect: ${conflict}`
-}

@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { robustRules, SeededRandom } from '@myelin/learning'
@@ -67,6 +66,9 @@ const refused: readonly (readonly [Training, RegExp])[] = [
   [digits({ privacy: { ...privacy, noiseBy: 'tree' }, isPrivate }), /noiseBy needs single/],
   [digits({ strategy: 'fedbuff', privacy }), /strategy fedbuff cannot be combined with privacy/],
   [digits({ isPrivate, rule: 'median' }), /isPrivate with rule median needs workers 9 or more/],
+  [digits({ hasSecondServer: true, rule: 'median' }), /rule needs single.*hasSecondServer/],
+  [digits({ hasSecondServer: true, isPrivate }), /hasSecondServer cannot be combined/],
+  [digits({ privacy: { ...privacy, noiseBy: 'coordinator' }, rule: 'krum' }), /noiseBy cannot be/],
   [ownModel({ isPrivate, rule: 'median' }), /rule needs single updates, which isPrivate hides/],
   [ownModel({ isPrivate, weightMax: 1 }), /weightMax needs single/],
   [tables({ isPrivate, rule: 'median' }), /rule needs single updates, which isPrivate hides/],
@@ -96,33 +98,6 @@ test('a combination that cannot work is refused by name', slow, () =>
       })
   }),
 )
-
-const tolerated: readonly (readonly [Training, RegExp])[] = [
-  [
-    digits({ ...gentle, hasSecondServer: true, rule: 'median' }),
-    /rule has no effect.*hasSecondServer/,
-  ],
-  [digits({ hasSecondServer: true, isPrivate }), /hasSecondServer has no effect/],
-  [
-    digits({ privacy: { ...privacy, noiseBy: 'coordinator' }, rule: 'krum' }),
-    /rule has no effect.*noiseBy/,
-  ],
-]
-
-for (const [training, message] of tolerated)
-  test(`a released plan for digits still trains, and warns: ${message.source}`, slow, () =>
-    withCast(training.workers, async (cast) => {
-      const warnings: string[] = []
-      const logger: Logger = {
-        ...cast.chief.logger,
-        log: (level, _, fields) => void (level === 'warn' && warnings.push(`${fields?.reason}`)),
-      }
-      startWorkers(training, cast, false)
-      const run = { store: memoryStore(), onRound() {} }
-      assert.ok((await training.coordinate({ ...cast.chief, logger }, run)) > 0.5)
-      assert.match(warnings.join(), message)
-    }),
-  )
 
 test('a device leaves when its budget is spent, and gets none back by a restart', slow, () =>
   withCast(1, async ({ chief, workers: [phone] }) => {
