@@ -43,8 +43,8 @@ test('the home of another agent stays, with its parts, links and copied keys', a
   assert.deepEqual(await list('.'), { sent: ['p'], skipped })
   for (const name of ['other', 'other/inner', 'soft/note', 'hard'])
     await assert.rejects(list(name), /cannot send .*(?:home of an agent|key of Myelin)/)
-  assert.equal((await exposureOf(at('.'), {}))?.isFolder, true)
-  assert.equal((await exposureOf(at('hard'), {}))?.isFolder, false)
+  assert.match(`${await exposureOf(at('.'), {})}`, /home of an agent/)
+  assert.match(`${await exposureOf(at('hard'), {})}`, /key of Myelin/)
 })
 
 test('keys and tokens stay under any name, and texts about them are sent', async (t) => {
@@ -125,7 +125,7 @@ test('an encrypted backup is sent, but no home that lies in its folder', async (
   await (await createAgent({ home: at('home') })).close()
   const sent = ['p', 'p/agent.key', 'p/backup.json', 'p/home.db']
   assert.deepEqual(await list('.'), { sent, skipped: ['p/home'] })
-  assert.equal((await exposureOf(at('.'), {}))?.isFolder, true)
+  assert.match(`${await exposureOf(at('.'), {})}`, /holds a backup/)
 })
 
 test('files that settings name stay, and so do their copies', async (t) => {

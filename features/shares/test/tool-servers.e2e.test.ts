@@ -238,16 +238,17 @@ test('the audit log has each call with its caller, and no argument', slow, async
   await assert.rejects(client.tool('echo'), /GUARD_AUDIT_STOPPED/)
 })
 
-test(
-  'a root with the keys of the agent is refused, and such an argument gets a warning',
-  slow,
-  async () => {
-    await using scene = await shareScene({ hasHome: true })
-    await assert.rejects(scene.sharePuppet({ roots: [scene.root] }), /holds the home/)
-    const { events } = await scene.sharePuppet({ command: [...puppetCommand, '.'] })
-    assert.match(events[0].warnings.join('\n'), /holds the home.*\ncalls are not recorded/)
-  },
-)
+test('a root or an argument with the keys of the agent is refused', slow, async () => {
+  await using scene = await shareScene({ hasHome: true })
+  await assert.rejects(scene.sharePuppet({ roots: [scene.root] }), /holds the home/)
+  for (const word of ['.', '--root=.'])
+    await assert.rejects(
+      scene.sharePuppet({ command: [...puppetCommand, word] }),
+      /holds the home.*--env/,
+    )
+  const { events } = await scene.sharePuppet({ command: [...puppetCommand, 'no-path'] })
+  assert.match(events[0].warnings.join(), /^calls are not recorded/)
+})
 
 test(
   'health shows a server that fails, and a share keeps the feature from ending',

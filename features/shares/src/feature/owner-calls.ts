@@ -97,7 +97,7 @@ async function* share(
   if (kind === 'mcp' && host.core.audit === undefined)
     notes.push('calls are not recorded; start the agent with --set audit.mode=required')
   if (asking.store === true) return yield await store(plan, call, notes)
-  const warnings = [...(await plans.exposuresOf(plan, host)), ...notes]
+  await plans.refuseExposures(plan, host)
   const { nameOf } = call.peers
   const events = eventsUntil<OwnerEvent>(signal)
   const tell: ShareTerms['tell'] = (peer, event) =>
@@ -106,7 +106,7 @@ async function* share(
   const terms = { ...plan.terms, kind, peers, target: plans.targetOf(plan), nameOf, tell }
   const shared = await shares.add(terms, () => plans.openService(plan, host))
   addAbortListener(signal, () => void shared[Symbol.asyncDispose]())
-  yield { event: 'sharing', peers, warnings }
+  yield { event: 'sharing', peers, warnings: notes }
   yield* events
 }
 
@@ -115,8 +115,7 @@ async function store(plan: Plan, call: ShareCall, notes: readonly string[]): Pro
   const peers = (
     plan.method === 'share-forward' ? [plan.terms.peer] : plan.terms.peers
   ) as AgentId[]
-  const warnings = [...put.warnings, ...notes]
-  return { event: 'stored', ...put, peers, isRunning: call.service !== undefined, warnings }
+  return { event: 'stored', ...put, peers, isRunning: call.service !== undefined, warnings: notes }
 }
 
 async function storedOf({ host, slot, service, isOwner }: ShareCall): Promise<StoredShares> {

@@ -1,6 +1,7 @@
 // What the owner asks for when it shares something or forwards a port, and how that is started. Commands
 // that keep running and stored shares use the same plans.
 
+import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import type { SecretOwner } from '@myelin/command/secret-files'
 import { type Carried, ownUmask, surrounded } from '@myelin/command/surroundings'
@@ -71,20 +72,29 @@ export function openService({ method, terms }: SharePlan, { clock, core }: Share
   return mcpService({ ...terms, server: { ...terms, command: surrounded(terms.command, terms) } })
 }
 
-/** Returns a warning for each argument or root with secrets. Throws if a root holds a home. */
-export async function exposuresOf({ method, terms }: Plan, host: SharesHost): Promise<string[]> {
-  if (method !== 'share-command' && method !== 'share-url') return []
-  const { roots = [] } = terms
-  const paths = 'url' in terms ? [] : terms.command.map((word) => resolve(terms.folder, word))
-  const warnings: string[] = []
+/** Throws `SHARE_INPUT` if a root or an argument holds secrets, which a tool could read for a caller. */
+export async function refuseExposures(plan: Plan, host: SharesHost): Promise<void> {
+  const { roots, paths } = servedPathsOf(plan)
   for (const path of new Set([...roots, ...paths])) {
     const exposure = await exposureOf(path, ownerOf(host))
-    if (exposure?.isFolder && roots.includes(path))
-      throw new ShareError('SHARE_INPUT', `${exposure.says}; choose another root`)
-    if (exposure)
-      warnings.push(`${exposure.says}; if the server lets callers read there, stop it now`)
+    if (exposure === undefined) continue
+    const hint = roots.includes(path)
+      ? 'choose another root, or move the secret'
+      : 'name another path, or pass it with --env if the server keeps callers from reading there'
+    throw new ShareError('SHARE_INPUT', `${exposure}; ${hint}`)
   }
-  return warnings
+}
+
+/** The roots of a tool server, and the files and folders that its arguments name, also as in `--root=PATH`. */
+export function servedPathsOf({
+  method,
+  terms,
+}: Plan): Record<'roots' | 'paths', readonly string[]> {
+  if (method !== 'share-command' && method !== 'share-url') return { roots: [], paths: [] }
+  const { roots = [] } = terms
+  if ('url' in terms) return { roots, paths: [] }
+  const words = terms.command.map((word) => word.replace(/^-[\w-]+=/, '')).filter(Boolean)
+  return { roots, paths: words.map((word) => resolve(terms.folder, word)).filter(existsSync) }
 }
 
 export function ownerOf({ home, core }: SharesHost): SecretOwner {

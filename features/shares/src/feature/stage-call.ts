@@ -30,7 +30,8 @@ export async function* serveStage(
     const putting = stored.put({ method: 'share-stage', terms }, { signal, ownCommand, tell })
     void putting.catch(() => {}).then(() => events.close())
     for await (const event of events) if (event.event === 'log') yield event
-    return yield { event: 'stored', ...(await putting), peers, isRunning: service !== undefined }
+    const isRunning = service !== undefined
+    return yield { event: 'stored', ...(await putting), peers, isRunning, warnings: [] }
   }
   signal.throwIfAborted()
   await using stage = stages.start(terms, { isStored: false, tell })

@@ -7,18 +7,9 @@ import { type FileSecret, SecretFiles, type SecretOwner } from '@myelin/command/
 import { searchedEntriesMax } from '../limits.ts'
 import { holds } from '../real-paths.ts'
 
-export interface Exposure {
-  readonly says: string
-  /** A home, an authority or a backup, and not a single file. */
-  readonly isFolder: boolean
-}
-
-/** Searches level by level, as far as the limit allows. */
-export async function exposureOf(path: string, owner: SecretOwner): Promise<Exposure | undefined> {
-  const ofFolder = (what: string) => ({
-    says: `${path} holds ${what}, or a part of it`,
-    isFolder: true,
-  })
+/** Says which secret a path holds. Searches level by level, as far as the limit allows. */
+export async function exposureOf(path: string, owner: SecretOwner): Promise<string | undefined> {
+  const ofFolder = (what: string) => `${path} holds ${what}, or a part of it`
   if (holds(path, owner.home?.path) || holds(owner.home?.path, path))
     return ofFolder('the home of the agent')
   const secrets = new SecretFiles(owner)
@@ -38,7 +29,6 @@ export async function exposureOf(path: string, owner: SecretOwner): Promise<Expo
     }
   }
   for (const [file, secret] of files)
-    if (secret())
-      return { says: `${printableReason(file)} holds ${secret()?.what}`, isFolder: false }
+    if (secret()) return `${printableReason(file)} holds ${secret()?.what}`
   return undefined
 }

@@ -6,7 +6,13 @@ import { existsSync, realpathSync } from 'node:fs'
 import { ShareError } from '../../errors.ts'
 import type { Connection, Service } from '../../service.ts'
 import type { SharesHost } from '../host.ts'
-import { exposuresOf, openService, type Plan, type SharePlan } from '../share-plans.ts'
+import {
+  openService,
+  type Plan,
+  refuseExposures,
+  type SharePlan,
+  servedPathsOf,
+} from '../share-plans.ts'
 
 interface Opened {
   readonly service: Service
@@ -16,16 +22,16 @@ interface Opened {
 export class LinkedService implements Service {
   readonly #plan: SharePlan
   readonly #host: SharesHost
-  readonly #warn: (warnings: readonly string[]) => void
+  readonly #refused: (reason: string) => void
   /** By the real path of a folder that receives files. Other shares have one entry. */
   readonly #opened = new Map<string, Opened>()
   /** The real paths when the roots were last checked. */
   #checked: string
 
-  constructor(plan: SharePlan, host: SharesHost, warn: (warnings: readonly string[]) => void) {
+  constructor(plan: SharePlan, host: SharesHost, refused: (reason: string) => void) {
     this.#plan = plan
     this.#host = host
-    this.#warn = warn
+    this.#refused = refused
     this.#checked = realPathsOf(plan)
     this.#open()
   }
@@ -49,10 +55,10 @@ export class LinkedService implements Service {
 
   async #checkRoots(paths: string): Promise<void> {
     try {
-      this.#warn(await exposuresOf(this.#plan, this.#host))
+      await refuseExposures(this.#plan, this.#host)
     } catch (error) {
       // Only the owner learns the path.
-      this.#warn([(error as Error).message])
+      this.#refused((error as Error).message)
       throw new ShareError('SHARE_FAILED', 'a root of the share leads to a folder with secrets')
     }
     this.#checked = paths
@@ -86,9 +92,10 @@ export function requireFolder(plan: Plan): void {
     throw new ShareError('SHARE_FAILED', 'the folder of the share is missing')
 }
 
-function realPathsOf({ terms }: SharePlan): string {
-  const roots = 'roots' in terms ? (terms.roots ?? []) : []
-  return JSON.stringify([...('folder' in terms ? [terms.folder] : []), ...roots].map(realPathOf))
+function realPathsOf(plan: SharePlan): string {
+  const { roots, paths } = servedPathsOf(plan)
+  const folder = 'folder' in plan.terms ? [plan.terms.folder] : []
+  return JSON.stringify([...folder, ...roots, ...paths].map(realPathOf))
 }
 
 function realPathOf(path: string): string {

@@ -7,7 +7,7 @@ import type { StageEvent } from '../../stage/stage-run.ts'
 import { peerName, type Shared, type Shares } from '../agent-shares.ts'
 import type { Stage, StageStart } from '../agent-stages.ts'
 import type { SharesHost } from '../host.ts'
-import { exposuresOf, kindOfMethod, type Plan } from '../share-plans.ts'
+import { kindOfMethod, type Plan, refuseExposures } from '../share-plans.ts'
 import { LinkedService, missingFolderOf, requireFolder } from './linked-service.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
 
@@ -27,7 +27,6 @@ export interface Trial extends Omit<StageStart, 'isStored'> {
 export class StoredRun {
   readonly events: StoredEvent[] = []
   record: ShareRecord
-  warnings: readonly string[] = []
   stage: Stage | undefined
   /** Whether it is a stage that is stored only once it serves. */
   isOnTrial = false
@@ -69,7 +68,7 @@ export class StoredRun {
     }
     if (!isNew) requireFolder(plan)
     run.#plan = plan
-    run.warnings = await exposuresOf(plan, host)
+    await refuseExposures(plan, host)
     const terms = {
       ...plan.terms,
       kind: kindOfMethod[plan.method],
@@ -79,11 +78,9 @@ export class StoredRun {
       nameOf: (peer: AgentId) => peerName(host, peer),
       tell: (peer: AgentId, event: ShareEvent) => run.#tell(peer, event),
     }
-    const warn = (reasons: readonly string[]) => {
-      for (const reason of reasons)
-        host.logger.log('warn', 'share-exposes', { share: titleOf(record), reason })
-    }
-    run.#shared = await shares.add(terms, () => new LinkedService(plan, host, warn))
+    const refused = (reason: string) =>
+      host.logger.log('warn', 'share-failed', { share: titleOf(record), reason })
+    run.#shared = await shares.add(terms, () => new LinkedService(plan, host, refused))
     return run
   }
 

@@ -38,10 +38,7 @@ export class StoredShares {
   }
 
   /** Stores a plan only if it can start, in the place of one with its title. */
-  async put(
-    asked: Plan,
-    trial?: Trial,
-  ): Promise<{ share: string; isReplaced: boolean; warnings: readonly string[] }> {
+  async put(asked: Plan, trial?: Trial): Promise<{ share: string; isReplaced: boolean }> {
     const { home, random } = this.#host
     const { run, isReplaced } = await this.#exclusively(async (all) => {
       const plan = withEarlierPort(asked, all)
@@ -55,7 +52,7 @@ export class StoredShares {
       return { run, isReplaced }
     })
     if (run.isOnTrial) await this.#storeIfServing(run, trial?.signal)
-    return { share: titleOf(run.record), isReplaced, warnings: run.warnings }
+    return { share: titleOf(run.record), isReplaced }
   }
 
   change(written: string, edit: (record: ShareRecord) => ShareRecord): Promise<string> {
@@ -194,9 +191,8 @@ export class StoredShares {
   async #restart(share: string, record: ShareRecord): Promise<void> {
     const { logger } = this.#host
     try {
-      const { warnings } = await this.#startRun(record, false)
+      await this.#startRun(record, false)
       this.#problems.delete(share)
-      for (const reason of warnings) logger.log('warn', 'share-exposes', { share, reason })
     } catch (error) {
       const reason = describeError(error)
       if (this.#problems.get(share) !== reason) logger.log('warn', 'share-waits', { share, reason })
