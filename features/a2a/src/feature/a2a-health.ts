@@ -58,7 +58,6 @@ function tokenLines(home: string): HealthLine[] {
   } catch {
     const path = join(home, 'a2a-tokens.json')
     const says = `no client with a token gets in, because ${path} cannot be read`
-    // Without the file, all local clients would get in.
     const mend =
       'check its permissions; if it is damaged, write {} into it, and give each client a new token: myelin a2a token NAME'
     return [{ check, state: 'fault', says, mend }]

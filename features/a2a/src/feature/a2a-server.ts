@@ -3,13 +3,13 @@
 
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
+import { resolve } from 'node:path'
 import { readAddress } from '@myelin/assistants'
 import { connectHost } from '@myelin/assistants/client'
-import { isHttpHostOurs } from '@myelin/base'
-import { isForwarded } from '@myelin/base/http'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Output } from '@myelin/command'
 import { CliError, usageError } from '@myelin/command'
+import { generateToken, publishToken } from '@myelin/command/owner-token'
 import { LetterWorkers } from '../letter-worker.ts'
 import { serveA2a } from '../server.ts'
 import type { A2aHost, ServerMethods } from './a2a-command.ts'
@@ -40,6 +40,8 @@ export interface A2aServer extends AsyncDisposable {
   readonly url: string
   /** The addresses of the agent cards. */
   readonly cards: readonly string[]
+  /** Has the token of the client `local` while the server runs. */
+  readonly tokenFile: string
 }
 
 export async function openA2aServer(
@@ -51,16 +53,10 @@ export async function openA2aServer(
   const isLocal = host === '::1' || /^127(?:\.\d+){3}$/.test(host)
   const tls = readTls(request)
   const home = a2aHome(program, request)
-  const tokens = new CallerTokens(home)
-  if (!isLocal) requireGuard(request, tokens)
+  const ownToken = generateToken()
+  const tokens = new CallerTokens(home, ownToken)
+  if (!isLocal) requireTls(request)
   const logger = await program.warningLogger(output)
-  // With the address of another machine, a web server stands in front, and any caller may be remote.
-  const isOpen = isLocal && isHttpHostOurs(url && new URL(url).host, { address: host })
-  if (!isOpen && !tokens.areNeeded && request['client-ca'] === undefined)
-    logger.log('warn', 'a2a-token-needed', {
-      reason: 'clients behind the web server of --url are not local, so they need a token',
-      mend: 'myelin a2a token NAME',
-    })
   await using open = new AsyncDisposableStack()
   const connect = () => connectHost<ServerMethods>(program, request)
   // Starts the agent if necessary, or says at once why there is none.
@@ -77,7 +73,6 @@ export async function openA2aServer(
     }),
   )
   for (const queue of queues) await jobs.check(queue)
-  const isGuarded = !isOpen || tokens.areNeeded
   const version = await program.version()
   const agents = offeredAgents({
     assistants,
@@ -87,7 +82,6 @@ export async function openA2aServer(
     type,
     workers,
     connect,
-    isGuarded,
     version,
   })
   const server = open.use(
@@ -101,28 +95,27 @@ export async function openA2aServer(
       clock,
       logger,
       home,
-      callerOf: (message) => tokens.callerOf(message, isOpen && !isForwarded(message)),
+      callerOf: (message) => tokens.callerOf(message),
       hooks: { allowed: request['allow-webhook'] },
       http: await program.httpRules(home),
       begin: (book) => workers.begin(book),
     }),
   )
+  // A second server has been refused by now, so it leaves the token of the first alone.
+  const tokenFile = resolve(home, 'a2a-token')
+  open.use(await publishToken(ownToken, tokenFile))
   const opened = open.move()
   const cards = agents.map(({ path }) =>
     [server.url, ...(path === '' ? [] : [path]), '.well-known/agent-card.json'].join('/'),
   )
-  return { url: server.url, cards, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+  return { url: server.url, cards, tokenFile, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 
-function requireGuard({ host = '', url, ...options }: A2aServerRequest, tokens: CallerTokens) {
+function requireTls({ host = '', url, cert }: A2aServerRequest): void {
   if (isIP(host) === 0) throw usageError(`--host ${host} is not an IP address`)
-  if (options.cert === undefined && !url?.startsWith('https://'))
+  if (cert === undefined && !url?.startsWith('https://'))
     throw usageError(
       `on ${host}, clients need TLS; give --cert and --key, or the https address of a proxy with --url`,
-    )
-  if (options['client-ca'] === undefined && !tokens.areNeeded)
-    throw usageError(
-      `on ${host}, clients need a token or a certificate; create one with "myelin a2a token NAME"`,
     )
 }
 

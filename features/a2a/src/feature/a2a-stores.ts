@@ -7,7 +7,7 @@ import type { AllDuties, Restoring } from '@myelin/feature'
 import { a2aHealth } from './a2a-health.ts'
 import { withSdk } from './with-sdk.ts'
 
-/** A token may have been revoked after the backup. Without the file, all local clients would get in. */
+/** A token may have been revoked after the backup. */
 export async function restoreA2a({ folder, names }: Restoring): Promise<readonly string[]> {
   if (!names.includes('a2a-tokens.json')) return []
   await writeFile(join(folder, 'a2a-tokens.json'), '{}')

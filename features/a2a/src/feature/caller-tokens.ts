@@ -1,11 +1,12 @@
 // The tokens by which A2A clients prove who they are. The home keeps only their digests.
 
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { CliError, usageError } from '@myelin/command'
+import { generateToken, isSameToken } from '@myelin/command/owner-token'
 import { agentNameRule, readAgentName } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 
@@ -18,7 +19,7 @@ const fileName = 'a2a-tokens.json'
 export function issueToken(home: string, written: string): string {
   const name = requireName(written)
   using _lock = lockTokens(home)
-  const token = randomBytes(32).toString('base64url')
+  const token = generateToken()
   writeDigests(home, { ...withoutName(readDigests(home) ?? {}, name), [digestOf(token)]: name })
   return token
 }
@@ -43,28 +44,23 @@ export function countTokens(home: string): number | undefined {
 
 export class CallerTokens {
   readonly #home: string
+  readonly #ownToken: string
   #digests: Digests | undefined
   #changedMs = -1
 
-  constructor(home: string) {
+  /** `ownToken` stands for the client `local`, the user who has started the server. */
+  constructor(home: string, ownToken: string) {
     this.#home = home
+    this.#ownToken = ownToken
   }
 
-  /** True from the first token on, also when all have been revoked. */
-  get areNeeded(): boolean {
-    return this.#current() !== undefined
-  }
-
-  /**
-   * Names the client of a request by its certificate or its token. Before the first token was given
-   * out, everyone who can reach the server is `local`; `isOpen` says whether that is allowed.
-   */
-  callerOf(request: IncomingMessage, isOpen: boolean): string | undefined {
+  /** Names the client of a request by its certificate or its token. */
+  callerOf(request: IncomingMessage): string | undefined {
     const socket = request.socket as Partial<TLSSocket>
     const subject = socket.authorized ? socket.getPeerCertificate?.().subject : undefined
     if (typeof subject?.CN === 'string') return readAgentName(subject.CN)
-    const digests = this.#current()
-    if (digests === undefined) return isOpen ? 'local' : undefined
+    if (isSameToken(request.headers.authorization, this.#ownToken)) return 'local'
+    const digests = this.#current() ?? {}
     const token = /^Bearer +([\w.~+/=-]{1,512})$/i.exec(request.headers.authorization ?? '')?.[1]
     const digest = token === undefined ? '' : digestOf(token)
     return Object.hasOwn(digests, digest) ? digests[digest] : undefined

@@ -34,15 +34,13 @@ export interface Offer {
   readonly type: string
   readonly workers: LetterWorkers
   readonly connect: () => Promise<Control>
-  /** True if clients need a token or a certificate. */
-  readonly isGuarded: boolean
   /** Of Myelin, for the cards. */
   readonly version: string
 }
 
 /** The first agent is at the root, too. */
 export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
-  const { assistants, peers, queues, workers, isGuarded, version } = offer
+  const { assistants, peers, queues, workers, version } = offer
   const named = [
     ...assistants.map((name) => ({
       name,
@@ -75,7 +73,7 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
       version,
       ...abilities,
       capabilities: { pushNotifications: true },
-      security: isGuarded ? bearerSecurity : undefined,
+      security: bearerSecurity,
     },
     worker,
   }))

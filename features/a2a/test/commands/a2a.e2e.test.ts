@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -11,7 +11,7 @@ import { joinRemotely } from '@myelin/assistants/client'
 import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { connectControl } from '@myelin/node/control'
-import { eventually, freePort } from '@myelin/testkit'
+import { eventually } from '@myelin/testkit'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-a2a-'))
 const home = join(folder, 'laptop')
@@ -38,7 +38,11 @@ async function serve(...rest: readonly string[]) {
   return { url, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() }
 }
 
-async function post(url: string, text: string, headers = {}) {
+const ownHeader = () => ({
+  authorization: `Bearer ${readFileSync(join(home, 'a2a-token'), 'utf8').trim()}`,
+})
+
+async function post(url: string, text: string, headers: object = ownHeader()) {
   const message = { messageId: text, role: 'ROLE_USER', parts: [{ text }] }
   const response = await fetch(`${url}/message:send`, {
     method: 'POST',
@@ -68,7 +72,7 @@ test('an assistant answers an A2A client, and the task outlives the server', asy
     id = task.id
   }
   await using server = await serve('reviewer')
-  const headers = { 'a2a-version': '1.0' }
+  const headers = { 'a2a-version': '1.0', ...ownHeader() }
   for (const path of ['', '/reviewer']) {
     const response = await fetch(`${server.url}${path}/tasks/${id}`, { headers })
     // Each agent has its own tasks.
@@ -94,7 +98,7 @@ test('cancelling the task of a peer aborts its handler', async () => {
   await using server = await serve('--peer', 'bob')
   const asked = post(server.url, 'Think')
   await eventually(() => signal !== undefined)
-  const headers = { 'a2a-version': '1.0', 'content-type': 'application/json' }
+  const headers = { 'a2a-version': '1.0', 'content-type': 'application/json', ...ownHeader() }
   const listed = await (await fetch(`${server.url}/tasks`, { headers })).json()
   const [task] = (listed as { tasks: { id: string }[] }).tasks
   await fetch(`${server.url}/tasks/${task?.id}:cancel`, { method: 'POST', headers, body: '{}' })
@@ -112,35 +116,31 @@ test('the agent tells what became of a letter, however many were sent after it',
   )
 })
 
-test('a server that others can reach needs TLS and tokens', async () => {
+test('a server that others can reach needs TLS', async () => {
   const run = (...rest: string[]) =>
     runMyelin(['a2a', 'serve', 'reviewer', '--port', '0', '--home', home, ...rest])
   const open = await run('--host', '0.0.0.0')
   assert.deepEqual([open.code, /clients need TLS/.test(open.stderr)], [2, true])
-  const proxied = await run('--host', '0.0.0.0', '--url', 'https://agents.example')
-  assert.deepEqual([proxied.code, /need a token or a certificate/.test(proxied.stderr)], [2, true])
   const nothing = await runMyelin(['a2a', 'serve', '--home', home])
   assert.deepEqual([nothing.code, /name an assistant or a peer/.test(nothing.stderr)], [2, true])
 })
 
-test('clients behind a web server are not local, so they need a token', async () => {
-  {
+test('other users of the machine are refused, and the token of its owner ends with the server', async () => {
+  const file = join(home, 'a2a-token')
+  let earlier = {}
+  for (const _ of [1, 2]) {
     await using server = await serve('reviewer')
-    assert.equal((await post(server.url, 'x', { 'x-forwarded-for': '192.0.2.1' })).status, 401)
+    assert.equal((await post(server.url, 'x', earlier)).status, 401)
+    assert.equal(statSync(file).mode & 0o077, 0)
+    earlier = ownHeader()
   }
-  const port = String(await freePort())
-  const named = ['--url', 'https://agents.test', '--port', port, '--home', home]
-  await using fronted = startMyelin(['a2a', 'serve', 'reviewer', ...named])
-  await fronted.line(/^listening:/)
-  assert.equal((await post(`http://127.0.0.1:${port}`, 'x')).status, 401)
 })
 
-test('from the first token on, every client needs a valid one', async () => {
+test("a client's token is valid until it is revoked", async () => {
   await using server = await serve('reviewer')
   const token = async (...rest: string[]) =>
     (await runMyelin(['a2a', 'token', 'planner', ...rest, '--home', home])).stdout.trim()
   const authorization = `Bearer ${await token()}`
-  assert.equal((await post(server.url, 'x')).status, 401)
   const asked = post(server.url, 'Plan it', { authorization })
   assert.match(await answerNext('Planned.'), /a2a-planner@laptop/)
   assert.equal((await asked).status, 200)

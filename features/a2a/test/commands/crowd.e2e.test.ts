@@ -1,7 +1,7 @@
 // `myelin a2a serve` with more tasks at once than one connection to its agent takes calls.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -32,8 +32,10 @@ test('letters and jobs get their own answers, jobs also across a restart of the 
     startMyelin(['a2a', 'serve', 'reviewer', '--queue', 'echo', '--port', '0', '--home', home]),
   )
   const [url] = /http:\/\/[^/]+/.exec(await server.line(/^listening:/)) ?? []
+  const authorization = `Bearer ${readFileSync(join(home, 'a2a-token'), 'utf8').trim()}`
   const begin = async (path: string) => {
-    const [{ call }] = clientsOf(`${url}/${path}`) as [TestClient]
+    const [client] = clientsOf(`${url}/${path}`) as [TestClient]
+    const call = (method: string, params: Json) => client.call(method, params, { authorization })
     const send = (text: string) =>
       call('SendMessage', { ...message(text, { contextId: 'c' }), ...later })
     const ids = (await Promise.all(numbers.map(send))).map(({ result }) => result.task.id)

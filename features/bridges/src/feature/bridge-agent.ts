@@ -9,6 +9,7 @@ import { type MailingAgent, UnreadMail } from './unread-mail.ts'
 export type ServingAgent = BridgeAgent &
   MailingAgent &
   Pick<Agent, 'peers'> & {
+    readonly configuration: { readonly home: string | undefined }
     readonly trust: TrustStore
     readonly sessions: { resolve(to: string): AgentId }
   }

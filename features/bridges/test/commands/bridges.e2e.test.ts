@@ -2,7 +2,7 @@
 // that speak another protocol.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
@@ -52,11 +52,14 @@ test('programs that speak HTTP send, ask and hear', async () => {
   const bridge = await start('web', ['bridge', 'http', '--port', '0'])
   const url = (await bridge.line(/^bridge at/)).replace('bridge at ', '').trim()
   const agent = await introduce('web')
+  const tokenFile = join(folder, 'web', 'bridge-token')
+  assert.equal(statSync(tokenFile).mode & 0o077, 0)
+  const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`
   const post = (path: string, body: string, headers = {}) =>
-    fetch(`${url}${path}`, { method: 'POST', body, headers })
+    fetch(`${url}${path}`, { method: 'POST', body, headers: { authorization, ...headers } })
   const echoed = await post('/ask/bob/echo', 'hello')
   assert.deepEqual([echoed.status, await echoed.text()], [200, 'hello'])
-  const events = await fetch(`${url}/from`)
+  const events = await fetch(`${url}/from`, { headers: { authorization } })
   const heard = events.body?.pipeThrough(new TextDecoderStream()).getReader()
   const next = async (): Promise<{ [name: string]: string }> => {
     for (;;) {
@@ -86,7 +89,8 @@ test('programs that speak HTTP send, ask and hear', async () => {
   assert.equal((await post('/nowhere', 'x')).status, 404)
   assert.equal((await post('/to/%zz/data', 'x')).status, 400)
   assert.equal((await post('/to/bob/data', 'x', { origin: 'http://evil.example' })).status, 403)
-  assert.equal((await post('/to/bob/data', 'x', { 'x-forwarded-for': '192.0.2.1' })).status, 401)
+  assert.equal((await post('/to/bob/data', 'x', { authorization: 'Bearer x' })).status, 401)
+  assert.equal((await fetch(`${url}/from`)).status, 401)
 })
 
 test('a bridge can send what its role allows, and nothing else', { tags: ['slow'] }, async () => {

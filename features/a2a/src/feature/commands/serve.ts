@@ -11,7 +11,7 @@ export const a2aServe = defineA2a({
   summary: 'Offer assistants, peers and jobs to programs that speak A2A.',
   details: [
     'Each ASSISTANT gets an agent card at /NAME/.well-known/agent-card.json, and the first one at the root, too. A message to it becomes a letter, and the answer the result of the task. "human" is the person who owns the machine.',
-    'On loopback, everyone on this machine may call, until you give out a token with "myelin a2a token". On other addresses, clients always need a token or a certificate, and the server needs TLS: its own, or that of a proxy at --url.',
+    'Each client needs a token or a certificate. Yours is new at each start, in the file a2a-token of the home; others get a lasting one from "myelin a2a token". Beyond loopback, the server needs TLS: its own, or that of a proxy at --url.',
     'Tasks are stored in the home of the agent, so they survive a restart.',
   ],
   options: {
@@ -77,8 +77,9 @@ export const a2aServe = defineA2a({
     const { openA2aServer } = await withSdk()
     const request = { ...options, port, assistants, environment, output }
     await using server = await openA2aServer(host, request)
-    output.record({ event: 'ready', url: server.url, agents: server.cards }, () =>
-      server.cards.map((card) => `listening: ${card}`).join('\n'),
+    const { url, cards, tokenFile } = server
+    output.record({ event: 'ready', url, agents: cards, tokenFile }, () =>
+      [...cards.map((card) => `listening: ${card}`), `token in ${tokenFile}`].join('\n'),
     )
     if (!signal.aborted) await once(signal, 'abort')
     return 0

@@ -8,7 +8,6 @@ export const a2aToken = defineA2a({
   summary: 'Create a token for a client of "myelin a2a serve".',
   details: [
     'Prints the token once; the home keeps only its digest. The client sends it in the header "Authorization: Bearer TOKEN". An earlier token of the client becomes invalid.',
-    'From the first token on, every client needs one, also on loopback. To let everyone on this machine in again, delete a2a-tokens.json in the home.',
   ],
   options: {
     revoke: { kind: 'flag', describes: 'Delete the token of this client instead.' },

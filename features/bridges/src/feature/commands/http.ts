@@ -1,11 +1,13 @@
 // myelin bridge http: connects peers with programs that speak HTTP.
 
 import type { IncomingMessage } from 'node:http'
-import { numberOption, usageError } from '@myelin/command'
+import { resolve } from 'node:path'
+import { numberOption } from '@myelin/command'
 import { bridgeOptions, defineBridge } from '../bridge-command.ts'
 import { runningBridges } from '../running-bridges.ts'
 
 const tokenVariable = 'BRIDGE_TOKEN'
+const tokenFile = 'bridge-token'
 
 export const bridgeHttp = defineBridge({
   name: 'bridge http',
@@ -14,7 +16,7 @@ export const bridgeHttp = defineBridge({
   summary: 'Run an agent that connects peers with programs that speak HTTP.',
   details: [
     'POST /to/PEER/TYPE sends a message, POST /ask/PEER/TYPE a request, and GET /from streams the messages of peers as server-sent events. The peers decide by the role of this agent what programs may send.',
-    `Everyone on this machine may use it, unless the variable ${tokenVariable} holds a token that requests have to name as "Authorization: Bearer TOKEN". Other addresses than loopback need one, and so do callers behind a web server.`,
+    `Each request needs a token, as "Authorization: Bearer TOKEN". The bridge creates one at each start, in the file ${tokenFile} of its home, unless the variable ${tokenVariable} holds yours.`,
   ],
   options: {
     host: { kind: 'text', value: 'IP', describes: 'Address to listen on (default 127.0.0.1).' },
@@ -29,18 +31,18 @@ export const bridgeHttp = defineBridge({
     const { options, environment, output } = context
     const port = numberOption('port', options.port, { min: 0, max: 65_535 }) ?? 4180
     const { host = '127.0.0.1' } = options
-    const token = environment[tokenVariable] ?? ''
-    if (token === '' && host !== '::1' && !/^127(?:\.\d+){3}$/.test(host))
-      throw usageError(`on ${host}, programs need a token; set the variable ${tokenVariable}`)
+    const given = environment[tokenVariable] || undefined
     await context.host.runService(context, async (agent) => {
       const { httpBridge } = await import('../../http-bridge.ts')
       const { systemClock: clock } = await import('@myelin/base/system')
-      const { isSameToken } = await import('../bearer-token.ts')
+      const { generateToken, isSameToken, publishToken } = await import(
+        '@myelin/command/owner-token'
+      )
       const { crossingOf } = await import('../bridge-agent.ts')
       const crossing = crossingOf(agent, options.type)
-      const { isForwarded } = await import('@myelin/base/http')
+      const token = given ?? generateToken()
       const admits = (request: IncomingMessage): boolean =>
-        token === '' ? !isForwarded(request) : isSameToken(request.headers.authorization, token)
+        isSameToken(request.headers.authorization, token)
       const logger = await context.host.warningLogger(output)
       const bridge = await httpBridge({ crossing, clock, host, port, admits, logger }).catch(
         (error: NodeJS.ErrnoException) => {
@@ -49,9 +51,15 @@ export const bridgeHttp = defineBridge({
           throw error
         },
       )
+      await using opened = new AsyncDisposableStack()
+      opened.use(bridge)
+      const path =
+        given === undefined ? resolve(agent.configuration.home ?? '', tokenFile) : undefined
+      if (path !== undefined) opened.use(await publishToken(token, path))
       runningBridges.set(agent.id, bridge)
-      output.record({ event: 'bridge', url: bridge.url }, () => `bridge at ${bridge.url}`)
-      return bridge
+      const lines = [...(path === undefined ? [] : [`token in ${path}`]), `bridge at ${bridge.url}`]
+      output.record({ event: 'bridge', url: bridge.url, tokenFile: path }, () => lines.join('\n'))
+      return opened.move()
     })
     return 0
   },
