@@ -38,6 +38,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await settingsOf(options)).configuration.limits.messageBytesMax,
     httpRules: async (home) =>
       (await import('./configuration/command-http.ts')).commandHttpRules({ home, environment }),
+    agentHttpRules: async (agent) =>
+      (await import('@myelin/node/dial-check')).httpRules(Reflect.get(agent, 'configuration')),
     userFolder,
     controlSocket,
     homeOf: async (options) => (await settingsOf(options)).home,

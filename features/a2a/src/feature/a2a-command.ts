@@ -16,6 +16,8 @@ export interface A2aHost
     ServiceHost<Parameters<typeof forwardRequests>[0] & { readonly id: string }> {
   /** What the settings of a home demand of HTTP requests. */
   httpRules(home: string): Promise<HttpRules>
+  /** The same for the agent that `runService` has started. */
+  agentHttpRules(agent: object): Promise<HttpRules>
   version(): Promise<string>
   isAgentHome(home: string): Promise<boolean>
 }

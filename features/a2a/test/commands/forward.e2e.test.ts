@@ -9,9 +9,10 @@ import { type A2aWorker, serveA2a, textPart } from '@myelin/a2a'
 import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { companyProxy } from '@myelin/fixtures/http/company-proxy'
 import { verifies } from '@myelin/testkit'
 
-test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] }, async () => {
+test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] }, async (t) => {
   verifies('R117')
   await using opened = new AsyncDisposableStack()
   const folder = mkdtempSync(join(tmpdir(), 'myelin-a2a-forward-'))
@@ -45,6 +46,11 @@ test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] 
   const { stdout } = await myelin('bob', 'request', 'weather', 'data', 'Paris')
   assert.equal(stdout, 'Paris: sunny')
   assert.ok(bob.lines.length > 0)
+  const proxy = await companyProxy(t)
+  const far = remote.url.replace('127.0.0.1', 'weather.test')
+  await myelin('far', 'init', '--name', 'far')
+  await myelin('far', 'a2a', 'forward', far, '--set', `proxy.url=${proxy.url}`)
+  assert.match(proxy.asked.join(), /^CONNECT weather\.test/)
   await serving.disposeAsync()
   const { stderr } = await myelin('bob', 'request', 'weather', 'data', 'Rome')
   assert.match(stderr, /127\.0\.0\.1:\d+ cannot be reached/)

@@ -96,6 +96,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     openTracer: async () =>
       (await import('../traces/open-telemetry.ts')).openTracer({
         url: configuration.traces.url,
+        http: httpRules(configuration),
         name: agent.fabric.name,
         clock,
         logger,

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import { assistantTools } from '@myelin/assistants/mcp'
 import { systemClock, systemRandom } from '@myelin/base/system'
+import { companyProxy } from '@myelin/fixtures/http/company-proxy'
 import { MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
@@ -140,4 +141,20 @@ test('a letter that could not be written is a failed step of a trace', async (t)
   }
   const steps = spans.map(({ name, status }) => [name, status?.code])
   assert.deepEqual(steps, [['send reviewer@laptop', 2]], 'code 2 is an error in OTLP')
+})
+
+test('spans reach their collector through the proxy of the settings', {
+  tags: ['slow'],
+}, async (t) => {
+  const [{ spans, url }, proxy] = [await collector(t), await companyProxy(t)]
+  {
+    await using agent = await createAgent({
+      proxy: { url: proxy.url },
+      traces: { url: url.replace('127.0.0.1', 'collector.test') },
+    })
+    const reviewer = await agent.assistants.join({ name: 'reviewer', client: 'test' })
+    await reviewer.send({ to: 'human', text: 'Done.' })
+  }
+  assert.match(proxy.asked.join(), /^CONNECT collector\.test/)
+  assert.notEqual(spans.length, 0)
 })

@@ -12,12 +12,13 @@ import { readHttpBody } from '@myelin/base/http'
 import { systemClock } from '@myelin/base/system'
 import { isBypassed } from '../proxy/bypass-list.ts'
 import type { ProxyChoice } from '../proxy/proxy-choice.ts'
-import { dialHttp } from './http-dial.ts'
+import { dialHttp, type HttpDial } from './http-dial.ts'
 import { HttpError, httpErrorOf } from './http-error.ts'
 import { connectionPool, exchange } from './http-exchange.ts'
 import { forward } from './http-forward.ts'
 import { httpProxies } from './http-proxies.ts'
 import type { HttpRules } from './http-rules.ts'
+import { connectMsMax } from './limits.ts'
 
 export type ClientTls = {
   readonly [Name in 'ca' | 'cert' | 'key' | 'rejectUnauthorized']?: TlsOptions[Name] | undefined
@@ -108,6 +109,16 @@ export class HttpClient implements Disposable {
     return (await this.#send(url, request)).answer
   }
 
+  /** For a library that sends its own requests to this URL: its connections follow the same rules. The caller destroys it. */
+  agentFor(url: URL): Agent {
+    const route = this.#routeTo(url, {})
+    const pool = connectionPool(this.#options.idleMs ?? 0, () =>
+      dialHttp({ ...route, signal: AbortSignal.timeout(connectMsMax) }),
+    )
+    const defaultPort = url.protocol === 'https:' ? 443 : 80
+    return Object.assign(pool, { protocol: url.protocol, defaultPort })
+  }
+
   /** Ends the requests in flight and the idle connections. */
   [Symbol.dispose](): void {
     for (const stop of this.#stops) stop.abort(new HttpError('aborted', 'the client was closed'))
@@ -145,8 +156,26 @@ export class HttpClient implements Disposable {
   }
 
   #exchange(url: URL, request: HttpRequest, signal: AbortSignal): Promise<IncomingMessage> {
-    const { addresses, forwardsPlain, hasCredentials, isTrusted, tls: own } = this.#options
+    const { addresses, forwardsPlain } = this.#options
     const { method = 'GET', headers, body, observe } = request
+    const route = this.#routeTo(url, headers)
+    const { host, port, proxy } = route
+    const isTls = url.protocol === 'https:'
+    const defaultPort = isTls ? 443 : 80
+    // The dial brings TLS, so the pool sees plain HTTP.
+    const target = { protocol: 'http:', port, defaultPort }
+    const options = { ...urlToHttpOptions(url), ...target, method, headers }
+    const parts = { options, body, pool: this.#pools[isTls ? 'tls' : 'plain'], signal }
+    if (proxy !== undefined && forwardsPlain && !isTls && addresses === undefined) {
+      const dialDirectly = (ended: AbortSignal): Promise<Socket> =>
+        dialHttp({ host, port, signal: ended })
+      return forward({ ...parts, url, proxy, dialDirectly })
+    }
+    return exchange({ ...parts, dial: () => dialHttp({ ...route, signal }), observe })
+  }
+
+  #routeTo(url: URL, headers: HttpRequest['headers']): Omit<HttpDial, 'signal'> {
+    const { addresses, hasCredentials, isTrusted, tls: own } = this.#options
     if (!/^https?:$/.test(url.protocol))
       throw new HttpError('broken', 'the URL is not http or https')
     if (addresses?.length === 0)
@@ -166,15 +195,6 @@ export class HttpClient implements Disposable {
       (isExposed && chosen.isFallback) ||
       [host, ...(addresses ?? [])].some((one) => isBypassed(one, chosen.bypass))
     const proxy = isDirect ? undefined : chosen
-    // The dial brings TLS, so the pool sees plain HTTP.
-    const target = { protocol: 'http:', port, defaultPort }
-    const options = { ...urlToHttpOptions(url), ...target, method, headers }
-    const parts = { options, body, pool: this.#pools[isTls ? 'tls' : 'plain'], signal }
-    if (proxy !== undefined && forwardsPlain && !isTls && addresses === undefined) {
-      const dialDirectly = (ended: AbortSignal): Promise<Socket> =>
-        dialHttp({ host, port, signal: ended })
-      return forward({ ...parts, url, proxy, dialDirectly })
-    }
     const rejectUnauthorized =
       own?.rejectUnauthorized ?? process.env.NODE_TLS_REJECT_UNAUTHORIZED !== '0'
     // As in Node.js, the field Host names the server that the certificate has to be for.
@@ -183,9 +203,7 @@ export class HttpClient implements Disposable {
     const tls = isTls
       ? { name, context: () => this.#secureContext(), rejectUnauthorized, isTrusted }
       : undefined
-    const dial = (): Promise<Socket> =>
-      dialHttp({ host, port, proxy, addresses, tls, direct: this.#direct, signal })
-    return exchange({ ...parts, dial, observe })
+    return { host, port, proxy, addresses, tls, direct: this.#direct }
   }
 
   #secureContext(): SecureContext {

@@ -21,14 +21,14 @@ export interface Exchange {
   readonly observe?: ((request: ClientRequest) => void) | undefined
 }
 
-/** Keeps idle connections for `idleMs`, which may be 0 or infinite. They keep no process alive. */
-export function connectionPool(idleMs: number): Agent {
+/** Keeps idle connections for `idleMs`, which may be 0 or infinite. They keep no process alive. `always` dials for requests of others. */
+export function connectionPool(idleMs: number, always?: Exchange['dial']): Agent {
   const timeout = Number.isFinite(idleMs) ? idleMs : 0
   const pool = new (nodeHttp().Agent)(idleMs > 0 ? { keepAlive: true, timeout } : {})
   const createConnection = (
     { dial }: Pick<Exchange, 'dial'>,
     done: (error: Error | null, socket?: Duplex) => void,
-  ): void => void dial().then((socket) => done(null, socket), done)
+  ): void => void (always ?? dial)().then((socket) => done(null, socket), done)
   return Object.assign(pool, { createConnection })
 }
 
