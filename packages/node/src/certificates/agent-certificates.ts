@@ -30,7 +30,7 @@ import { PemFiles, type PemFilesParts, type PemTexts } from './pem-files.ts'
 import { Staple } from './staple.ts'
 
 /** Where `CertificateKeeper` stores what an authority has issued. */
-const heldCertificateName = 'certificate.json'
+export const heldCertificateName = 'certificate.json'
 
 export interface OwnCertificate {
   /** PEM: the agent's own certificate, followed by its issuers. */

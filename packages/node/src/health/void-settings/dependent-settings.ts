@@ -35,25 +35,34 @@ const ofKeys: readonly Dependency[] = [
   },
 ]
 
+const ofVerifier = settingsOf(
+  'certificates',
+  'network',
+  'trustDomain',
+  'organizations',
+  'revocation',
+)
+
 const ofAdmission: readonly Dependency[] = [
   {
     kind: 'unprotected',
+    settings: ofVerifier,
+    isVoid: ({ certificates: { admission, revocation } }, { lacksAuthority }) =>
+      admission === 'ignore' && revocation !== 'off' && lacksAuthority === true,
+    reason: 'because the agent knows no authority, and so checks no certificate',
+    mend: 'set certificates.anchorsFile, or run: myelin enrol TOKEN',
+  },
+  {
+    kind: 'harmless',
     settings: settingsOf('certificates', 'anchorsFile', 'network', 'trustDomain', 'organizations'),
-    isVoid: ({ certificates }) => certificates.admission === 'ignore',
-    reason: 'because certificates.admission is "ignore"',
-    mend: 'set certificates.admission to "accept" or "require"',
+    isVoid: ({ certificates: own }) => own.admission === 'ignore' && own.revocation === 'off',
+    reason: 'because certificates.admission is "ignore" and certificates.revocation is "off"',
+    mend: 'remove certificates.revocation',
   },
   {
     kind: 'harmless',
     settings: ['certificates.roles'],
     isVoid: ({ certificates }) => certificates.admission === 'ignore',
-    reason: 'because certificates.admission is "ignore"',
-    mend: 'set certificates.admission to "accept" or "require"',
-  },
-  {
-    kind: 'unprotected',
-    settings: ['certificates.revocation'],
-    isVoid: ({ certificates: own }) => own.admission === 'ignore' && own.revocation === 'hard',
     reason: 'because certificates.admission is "ignore"',
     mend: 'set certificates.admission to "accept" or "require"',
   },

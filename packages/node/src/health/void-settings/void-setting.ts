@@ -26,7 +26,7 @@ export interface VoidSetting {
 export interface ProgramOptions {
   readonly features?: readonly AnyFeature[] | undefined
   readonly policy?: Policy | undefined
-  readonly certificates?: { readonly chain?: string | undefined } | undefined
+  readonly certificates?: Partial<Record<'chain' | 'anchors', string | undefined>> | undefined
   readonly mesh?: { readonly key?: string | undefined } | undefined
 }
 
@@ -38,6 +38,8 @@ export interface SettingFacts {
   /** What the key files of the home leave without effect. */
   readonly ofStoredKeys: readonly VoidSetting[]
   readonly rules: Rules
+  /** It has no anchors, and has not enrolled. Only of an agent that does not run yet. */
+  readonly lacksAuthority?: boolean
   /**
    * Whether an empty `listen` counts. It only ever brings a warning, because an agent without
    * callers needs no protection from them.

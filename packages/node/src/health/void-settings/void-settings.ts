@@ -8,6 +8,7 @@ import { type FeatureHealth, NodeError } from '@myelin/feature'
 import type { Rules } from '@myelin/guard'
 import { rulesOf } from '../../admission/access-rules.ts'
 import { readPolicyFile } from '../../admission/policy-file.ts'
+import { heldCertificateName } from '../../certificates/agent-certificates.ts'
 import type { Configuration } from '../../configuration/config-settings.ts'
 import { declaresSetting } from '../../features/later-names.ts'
 import { voidByWiderRoles } from './attested-roles.ts'
@@ -111,11 +112,15 @@ async function restingFacts(
   const store = options.store ?? (home === undefined ? undefined : fileStore(home))
   const ofStoredKeys = store === undefined ? [] : await voidByStoredKeys(configuration, store)
   const rules = read?.ok ? read.value : base
+  const anchors = configuration.certificates.anchorsFile ?? options.certificates?.anchors
+  const lacksAuthority =
+    (anchors ?? (await store?.get(heldCertificateName).catch(() => undefined))) === undefined
   return {
     configuration,
     options,
     ofStoredKeys,
     rules,
+    lacksAuthority,
     isServer: false,
     isCommand: options.isCommand,
   }

@@ -107,7 +107,7 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
   const listen = [`${loopback}/tls`]
   const identity = { 'tls.certificateFile': files.cert, 'tls.keyFile': files.key }
   const server = { ...identity, listen }
-  const verifying = { refusedUnless: { 'certificates.admission': 'accept' } }
+  const verifying = { refusedUnless: { 'certificates.anchorsFile': files.ca } }
   const evidence = {
     beside: { 'certificates.chainFile': files.cert },
     namedUnless: { 'certificates.chainFile': undefined },
@@ -136,14 +136,20 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
       ],
     },
     'certificates.admission': { value: 'require', effect: [reaches(peer), true, false] },
-    'certificates.anchorsFile': { value: files.ca, ...verifying },
+    'certificates.anchorsFile': {
+      value: files.ca,
+      effect: [(agent) => agent.security.certificates.isChecking, false, true],
+    },
     'certificates.chainFile': {
       value: files.cert,
       effect: [(agent) => agent.security.certificates.credentials?.chain.length, undefined, 1],
     },
     'certificates.keyFile': { value: files.key, namedUnless: evidence.beside },
     'certificates.revocation': { value: 'hard', ...verifying },
-    'certificates.roles': { value: ['observer'], namedUnless: verifying.refusedUnless },
+    'certificates.roles': {
+      value: ['observer'],
+      namedUnless: { 'certificates.admission': 'accept' },
+    },
     'certificates.attestedRoles': { value: ['member'], refused: /certificates\.admission/ },
     'certificates.evidenceTcti': { value: 'device', ...evidence },
     'certificates.evidenceCommand': { value: files.secret, ...evidence },
