@@ -55,6 +55,7 @@ import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from '.
 import { followMeshKey } from './mesh-key-change.ts'
 import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
+import { renewSessions } from './session-renewal.ts'
 import { TopicRecords } from './topic-records.ts'
 import { warnOfUnknownType } from './type-warning.ts'
 
@@ -145,12 +146,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
       }),
     )
     opened.use(followMeshKey({ ...state, fabric, discovery: this.discovery }))
-    // Only a handshake shows certificates, so no revocation could end a session from before.
-    opened.use(
-      certificates.watchEnrolment(() => {
-        for (const { agent } of fabric.peers()) void fabric.disconnect(agent)
-      }),
-    )
+    opened.use(certificates.watchEnrolment(() => renewSessions(fabric, clock)))
     if (certificates.isChecking || certificates.credentials !== undefined)
       opened.use(watchExpiry({ certificates, clock, logger, metrics: this.metrics }))
     this.send = fabric.send.bind(fabric) as Agent['send']

@@ -59,7 +59,7 @@ export class AgentCertificates implements AsyncDisposable {
   /** Authorities in the settings, in addition to those of the authority at which the agent has enrolled. */
   #anchors: readonly Uint8Array[] = []
   readonly #held: Disposable[] = []
-  readonly #enrolmentWatchers = new Set<() => void>()
+  readonly #enrolmentWatchers = new Set<() => unknown>()
   #adopted: CertificateMaterial = {}
   #keeper: CertificateKeeper | undefined
   #lists: AsyncDisposable | undefined
@@ -78,7 +78,8 @@ export class AgentCertificates implements AsyncDisposable {
     this.#parts = parts
     this.verifier = verifierOf(parts)
     const followLists = this.#followLists.bind(this)
-    this.peers = new PeerCertificates(this.verifier, { ...parts, followLists })
+    const knowsAuthority = () => this.#knowsAuthority
+    this.peers = new PeerCertificates(this.verifier, { ...parts, followLists, knowsAuthority })
     this.#staple = new Staple({ clock, logger, http, changed: () => this.#update() })
   }
 
@@ -159,12 +160,12 @@ export class AgentCertificates implements AsyncDisposable {
     const isFirst = keeper.current === undefined
     const held = await keeper.enrol(token)
     this.#trust()
-    if (isFirst) for (const enrolled of this.#enrolmentWatchers) enrolled()
+    if (isFirst) for (const enrolled of this.#enrolmentWatchers) await enrolled()
     return held
   }
 
-  /** Calls `enrolled` when the agent has got its first certificate from an authority. @internal */
-  watchEnrolment(enrolled: () => void): Disposable {
+  /** Calls `enrolled` when the agent has got its first certificate. `enrol` waits for it. @internal */
+  watchEnrolment(enrolled: () => unknown): Disposable {
     this.#enrolmentWatchers.add(enrolled)
     return { [Symbol.dispose]: () => void this.#enrolmentWatchers.delete(enrolled) }
   }

@@ -31,6 +31,7 @@ export interface PeerCertificateParts {
   readonly log: SecurityLog
   readonly clock: Clock
   readonly settings: Pick<Configuration['certificates'], 'admission' | 'revocation'>
+  knowsAuthority(): boolean
   /** Called with the path of each valid agent, and with each path that lacks only its lists. */
   readonly followLists: (path: VerifiedCertificate['path']) => void
 }
@@ -50,7 +51,8 @@ export class PeerCertificates {
    */
   counts({ chain }: Pick<Credentials, 'chain'>): boolean {
     const { admission, revocation } = this.#parts.settings
-    if (admission !== 'ignore') return true
+    // An agent that has yet to enrol stays in touch with the trusted peers that are ahead of it.
+    if (admission !== 'ignore') return admission === 'require' || this.#parts.knowsAuthority()
     return revocation !== 'off' && this.#verifier.knowsAuthorityOf(chain)
   }
 

@@ -7,7 +7,11 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import type { Store } from '@myelin/base'
 import { fileStore, memoryStore } from '@myelin/base/system'
-import { type CertifiedAgent, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
+import {
+  type CertifiedAgent,
+  CertifiedSwarm,
+  nextEnd,
+} from '@myelin/fixtures/certificates/certified-swarm'
 import { runningAuthority } from '@myelin/fixtures/certificates/running-authority'
 import { decodeRevocationList } from '@myelin/identity/x509'
 import {
@@ -94,20 +98,21 @@ test('an enrolled agent stores a list before it has met any peer', async () => {
   await assert.rejects(bob.connect(ann.addresses[0] as string), revoked)
 })
 
-test('a peer that enrols while it is connected can be revoked', async () => {
+test('a peer that enrols while it is connected goes on, and can be revoked', async () => {
   await using ca = await runningAuthority()
   await using ann = await createAgent({ listen })
-  await using bob = await createAgent()
-  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
+  await using bob = await createAgent({ listen, certificates: { admission: 'accept' } })
+  const roles = ['member']
+  await bob.join(await ann.invite({ roles }), { roles })
+  await eventually(() => ann.peers().length === 1)
+  ann.handle('json', () => 'here')
   await ann.security.certificates.enrol(await ca.token('ann'))
-  await eventually(() => bob.peers().length === 0)
-  await bob.connect(ann.id)
+  assert.equal((await bob.request(ann.id, 'json', 0)).payload, 'here')
   const { certificate } = await bob.security.certificates.enrol(await ca.token('bob'))
+  assert.equal((await bob.request(ann.id, 'json', 0)).payload, 'here')
+  const ended = nextEnd(bob)
   await ca.authority.revoke(certificate.serialNumber, 'keyCompromise')
-  await eventually(async () => {
-    const code = await bob.connect(ann.id).then(String, (error) => error.code)
-    return code === revoked.code
-  })
+  assert.equal(await ended, revoked.code)
 })
 
 for (const when of ['before', 'after'])
