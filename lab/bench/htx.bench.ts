@@ -114,7 +114,9 @@ async function connected(open: AsyncDisposableStack, tls: { key: string; cert: s
     agents[layer] = await start(layer, [])
     hosts[layer].handle('data', () => {})
     hosts[layer].handle('json', () => 0)
-    await agents[layer].join(await hosts[layer].invite())
+    await agents[layer].join(await hosts[layer].invite({ roles: ['member'] }), {
+      roles: ['member'],
+    })
   }
   return { agents, hosts }
 }

@@ -60,7 +60,9 @@ async function sendVisitors(): Promise<void> {
   const mesh = { key: MeshKey.generate(systemRandom).toText(), admission: 'accept' } as const
   const swarm = admission === 'pass' ? undefined : await CertifiedSwarm.open()
   process.send?.(
-    swarm ? { certificates: { admission: 'accept', anchors: swarm.anchors } } : { mesh },
+    swarm
+      ? { certificates: { admission: 'accept', anchors: swarm.anchors, roles: ['member'] } }
+      : { mesh },
   )
   process.on('disconnect', () => process.exit())
   let made = 0

@@ -137,7 +137,9 @@ async function withMyelin(open: AsyncDisposableStack): Promise<Program> {
     const all = Array.from({ length: Number(Buffer.from(payload)) }, () => bytes)
     agent.sendMany(from, 'flood', all).catch(console.error)
   })
-  const program = open.use(new Program(['myelin', await agent.issueJoinToken()]))
+  const program = open.use(
+    new Program(['myelin', await agent.issueJoinToken({ roles: ['member'] })]),
+  )
   await program.greeting
   return program
 }

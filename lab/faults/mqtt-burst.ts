@@ -57,7 +57,7 @@ let turn: Promise<unknown> = Promise.resolve()
 let peer = await startPeer()
 await once(myelin('init', '--name', 'sensors', '--listen', '/ip4/127.0.0.1/tcp/0'), 'exit')
 let bridge = await startBridge()
-await once(myelin('join', await peer.invite({ roles: ['member'] })), 'exit')
+await once(myelin('join', '--role', 'member', await peer.invite({ roles: ['member'] })), 'exit')
 
 const outages: readonly (readonly [string, () => Promise<unknown>])[] = [
   // These come first, so that one process lives through the rest, and its memory can be compared.

@@ -11,7 +11,7 @@ export async function work(listen = ['/ip4/127.0.0.1/tcp/0']) {
   const bob = await createAgent({ name: 'bob', home: home() })
   try {
     alice.handle('echo', ({ payload }) => payload)
-    await bob.join(await alice.invite())
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
     const { payload } = await bob.request(alice.id, 'echo', Uint8Array.of(7))
     const { level } = await bob.send(alice.id, 'data', Uint8Array.of(4), { receipt: 'stored' })
     bob.jobs.work('shout', ({ input }) => input.toUpperCase())

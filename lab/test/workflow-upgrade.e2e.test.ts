@@ -46,7 +46,7 @@ test('a keeper of the first build stores the workflow of a current worker', {
   if (!keeper) return
   const { boot } = scene(t)
   const agent = await boot('hand', { listen })
-  const at = await agent.join(keeper.token)
+  const at = await agent.join(keeper.token, { roles: ['member'] })
   const ran: string[] = []
   agent.jobs.work<string>('length', ({ input }) => input.length, { at })
   agent.jobs.work('review', review(ran, true), { at })
@@ -71,7 +71,7 @@ for (const store of [undefined, redis, nats])
     const job = await agent.jobs.submit('review', 0, { backoffMs: 1 })
     await waitsFor(job, 'first')
     await first.close()
-    const old = await firstBuild(t, { token: await agent.invite(), jobs })
+    const old = await firstBuild(t, { token: await agent.invite({ roles: ['member'] }), jobs })
     if (!old) return
     await job.send('first', 'yes')
     await waitsFor(job, 'second')
@@ -100,7 +100,7 @@ for (const store of [redis, nats])
     const job = await agent.jobs.submit('review', 0, { backoffMs: 1 })
     await waitsFor(job, 'first')
     await first.close()
-    const old = await firstBuild(t, { token: await agent.invite(), jobs })
+    const old = await firstBuild(t, { token: await agent.invite({ roles: ['member'] }), jobs })
     if (!old) return
     await job.answer('first', 'yes')
     await waitsFor(job, 'first')

@@ -66,7 +66,8 @@ async function machine(name: string): Promise<Machine> {
 }
 const [alice, bob, carol] = [await machine('alice'), await machine('bob'), await machine('carol')]
 await alice.up()
-for (const peer of [bob, carol]) await peer.ok('join', (await alice.ok('invite')).trim())
+for (const peer of [bob, carol])
+  await peer.ok('join', '--role', 'member', (await alice.ok('invite', '--role', 'member')).trim())
 const serve = (layers: string, ...more: string[]) => [
   ...['stage', 'serve', model, '--layers', layers, '--dtype', 'float32', '--python', python],
   ...more,

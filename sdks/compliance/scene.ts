@@ -38,7 +38,7 @@ export async function openScene(): Promise<Scene> {
   // One of its handlers never ends.
   opened.defer(() => peer.close({ drainMs: 0 }))
   const agent = opened.use(await createAgent({ ...member, name: 'worker' }))
-  await agent.join(await peer.invite())
+  await agent.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
   peer.mesh?.subscribe('echoes', () => {})
   await Promise.all([
     eventually(() => agent.mesh?.callable('echoes').length === 1),
@@ -52,10 +52,10 @@ export async function openScene(): Promise<Scene> {
     nowhere: join(folder, 'nowhere.sock'),
     agent: agent.id,
     peer: peer.id,
-    token: await peer.invite(),
+    token: await peer.invite({ roles: ['member'] }),
     daemon: daemon.link,
     daemonSocket: daemon.socket,
-    daemonToken: await peer.invite(),
+    daemonToken: await peer.invite({ roles: ['member'] }),
   }
   await door.listen(places.door as string)
   for (const [name, bytes] of Object.entries(misbehaviours)) {

@@ -154,7 +154,7 @@ test('two agents: invite, join, request, send, listen, peers, trust', {
   assert.equal(invited.code, 0)
   assert.match(invited.stdout, /^myelin-join-[\w-]+\n$/)
   assert.match(invited.stderr, /valid for one agent, as member, until \d{4}-/)
-  const joined = await bob.json(['join', '-'], { input: invited.stdout })
+  const joined = await bob.json(['join', '-', '--role', 'member'], { input: invited.stdout })
   assert.deepEqual([joined.agent, joined.name, joined.roles], [alice.id, 'alice', ['member']])
   const used = await bob.run(['trust', 'remove', alice.id])
   assert.equal(used.code, 0)

@@ -23,7 +23,7 @@ test('the commands list a pool and call it', async () => {
     const worker = opened.use(await createAgent({ name, listen: [loopback], mesh: { isOn: true } }))
     registerBytes(worker, 'greet')
     worker.mesh?.serve('workers', 'greet', () => utf8Encode(name))
-    await run('join', await worker.invite())
+    await run('join', await worker.invite({ roles: ['member'] }), '--role', 'member')
   }
   const listed = async () =>
     JSON.parse((await run('services', '--topic', 'workers', '--json')).stdout) as Services

@@ -71,7 +71,10 @@ for (const signal of ['SIGKILL', 'SIGTERM'] as const)
       const first = await up('--set', 'shutdown.drainMs=100')
       await using bob = await attaching
       await using alice = await createAgent({ name: 'alice', listen: [loopback] })
-      assert.equal((await run('join', await alice.invite())).code, 0)
+      assert.equal(
+        (await run('join', await alice.invite({ roles: ['member'] }), '--role', 'member')).code,
+        0,
+      )
       for (const one of [alice, bob]) one.types.register(jsonType({ name: 'task' }))
 
       bob.handle('task', () => 'handled')

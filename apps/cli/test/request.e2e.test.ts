@@ -27,7 +27,7 @@ test('a streamed answer is printed as it comes, and Ctrl-C reaches its handler',
     reasons.push(signal.reason.code)
   })
   await runMyelin(['init', '--name', 'caller', '--listen', loopback], here)
-  await runMyelin(['join', await worker.invite()], here)
+  await runMyelin(['join', await worker.invite({ roles: ['member'] }), '--role', 'member'], here)
   const asking = (what: string) => ['request', worker.id, 'json', `"${what}"`]
   const interrupt = async () => {
     await using command = startMyelin(asking('wait'), here)

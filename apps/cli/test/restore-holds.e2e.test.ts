@@ -39,7 +39,8 @@ test(
     await using eve = await createAgent({ listen: ['/memory/held-eve'] })
     {
       await using lost = await start('old')
-      for (const peer of [bob, eve]) await peer.join(await lost.invite())
+      for (const peer of [bob, eve])
+        await peer.join(await lost.invite({ roles: ['member'] }), { roles: ['member'] })
       await save()
       await lost.trust.remove(eve.id)
     }

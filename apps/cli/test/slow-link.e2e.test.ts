@@ -23,7 +23,7 @@ test('on a slow link, send and publish report success only when the message has 
   host.topics.subscribe('news', () => void count++)
   writeFileSync(join(here.cwd, 'payload'), randomBytes(500_000))
   await runMyelin(['init', '--name', 'caller', '--listen', loopback], here)
-  await runMyelin(['join', await host.invite()], here)
+  await runMyelin(['join', await host.invite({ roles: ['member'] }), '--role', 'member'], here)
   await opened.use(startMyelin(['up'], here)).line(/^address/)
   for (const [i, words] of ['send host data', 'publish news'].entries()) {
     const { code, stderr } = await runMyelin([...words.split(' '), '@payload'], here)

@@ -33,8 +33,8 @@ test('what one agent publishes, another prints; without anybody who listens it f
   const listener = startMyelin(words, { cwd: alice })
   await using _listener = listener
   await listener.line(/"event":"ready"/)
-  const { token } = await run(alice, 'invite')
-  await run(bob, 'join', token)
+  const { token } = await run(alice, 'invite', '--role', 'member')
+  await run(bob, 'join', token, '--role', 'member')
   assert.equal((await run(bob, 'publish', 'olds', 'x')).code, 1)
   const { delivered } = await run(bob, 'publish', 'news/ai', 'hello')
   assert.equal(delivered, 1)

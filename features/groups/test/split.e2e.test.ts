@@ -10,7 +10,7 @@ import { createAgent } from '../../../packages/node/src/index.ts'
 test('agents hear of a withdrawn invitation, and of admins that remove each other', async () => {
   await using alice = await createAgent({ name: 'alice' })
   await using bob = await createAgent({ name: 'bob', listen: ['/ip4/127.0.0.1/tcp/0'] })
-  await alice.join(await bob.invite())
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const ours = await alice.groups.create('team')
   const hasInvitations = (count: number) =>
     eventually(async () => (await bob.groups.invitations()).length === count)

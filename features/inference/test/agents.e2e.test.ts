@@ -29,8 +29,8 @@ test('only a caller with the capability gets predictions', async (t) => {
   await using bob = await createAgent({ name: 'bob', listen, access: { policyFile } })
   await using ann = await createAgent({ name: 'ann' })
   await using eve = await createAgent({ name: 'eve' })
-  await ann.join(await bob.invite({ roles: ['asker'] }))
-  await eve.join(await bob.invite({ roles: ['other'] }))
+  await ann.join(await bob.invite({ roles: ['asker'] }), { roles: ['member'] })
+  await eve.join(await bob.invite({ roles: ['other'] }), { roles: ['member'] })
   await assert.rejects(askEncrypted(ann, 'bob', rows), {
     code: 'INFERENCE_UNAVAILABLE',
     message: /myelin model serve/,
@@ -47,7 +47,7 @@ test('only a caller with the capability gets predictions', async (t) => {
 test('health shows the clients, a removed peer loses its keys, and a served model is not ended', async () => {
   await using bob = await createAgent({ name: 'bob', listen })
   await using ann = await createAgent({ name: 'ann' })
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const serving = await bob.features.open(inference)
   await assert.rejects(serving.serve(Uint8Array.of(1)), { code: 'INFERENCE_MODEL_UNFIT' })
   await using _served = await serving.serve(tableModelToFile(lineModel))

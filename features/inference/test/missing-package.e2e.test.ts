@@ -44,7 +44,7 @@ test('without node-seal, server and client name the command that installs it', a
 
   await using bob = await createAgent({ name: 'bob', listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using ann = await createAgent({ name: 'ann' })
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await assert.rejects(lacking.serveEncrypted(bob, lineModel), missing)
   await using _service = await serveEncrypted(bob, lineModel)
   await assert.rejects(lacking.askEncrypted(ann, 'bob', [{ x0: 2, x1: 0.5 }]), missing)

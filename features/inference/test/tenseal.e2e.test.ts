@@ -35,7 +35,7 @@ for (const shape of [
       'python3',
       [join(import.meta.dirname, 'tenseal_client.py')],
       {
-        input: JSON.stringify({ token: await bob.invite(), rows }),
+        input: JSON.stringify({ token: await bob.invite({ roles: ['member'] }), rows }),
         timeoutMs: patientMs(180_000),
         environment: {
           HOME: home,

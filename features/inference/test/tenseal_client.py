@@ -96,5 +96,5 @@ def scores_of(agent: Any, peer: str, rows: list[list[float]]) -> list[list[float
 if __name__ == "__main__":
     task = json.load(sys.stdin)
     with myelin.sync.Agent(name="python") as own:
-        own.join(task["token"])
+        own.join(task["token"], roles=["member"])
         print(json.dumps(scores_of(own, "bob", task["rows"])))

@@ -86,8 +86,8 @@ for (const listener of ['keeper', 'worker'])
     const start = (name: string) => bootAtHome(name, name === listener ? {} : { listen: [] })
     const [keeper, worker] = [await start('keeper'), await start('worker')]
     await (listener === 'keeper'
-      ? worker.join(await keeper.invite())
-      : keeper.join(await worker.invite()))
+      ? worker.join(await keeper.invite({ roles: ['member'] }), { roles: ['member'] })
+      : keeper.join(await worker.invite({ roles: ['member'] }), { roles: ['member'] }))
     const { id } = await keeper.jobs.submit('work')
     await Promise.all([keeper.close(), worker.close()])
     const [again, hand] = [await start('keeper'), await start('worker')]

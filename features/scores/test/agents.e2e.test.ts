@@ -12,7 +12,7 @@ import { scoreWorker } from '../src/proving/worker.ts'
 test('a peer that the owner has not allowed gets no proof', async () => {
   await using ann = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using bob = await createAgent({})
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.equal(await ann.scores.commitment(), undefined)
   await assert.rejects(ann.scores.allow(bob.id, 1), /has no model/)
   assert.match((await ann.scores.commit(levelModel())).commitment, /^[0-9a-f]{64}$/)

@@ -22,7 +22,7 @@ export async function shareScene({ hasHome = false, ...settings }: Loose = {}) {
   const ann = await agent('ann', { listen: ['/ip4/127.0.0.1/tcp/0'], ...settings })
   const [bob, eva] = [await agent('bob'), await agent('eva')]
   await bob.join(await ann.invite({ roles: ['worker'] }))
-  await eva.join(await ann.invite())
+  await eva.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   await eva.ping('ann')
   const at = (agent: NodeAgent) => opened.use(localControl({ agent, clock }))
 

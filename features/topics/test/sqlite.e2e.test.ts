@@ -147,7 +147,7 @@ test('with a damaged list, no publication is reported as done', async (t) => {
 test('a reader waits for a publisher that it cannot call', async (t) => {
   const { bob, boot } = await topicScene(t)
   const laptop = await boot('laptop', { listen: [] })
-  await laptop.join(await bob.invite())
+  await laptop.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await laptop.topics.retain('news')
   await publish(laptop, 'news', 1)
   await laptop.close()

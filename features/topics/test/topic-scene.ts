@@ -33,7 +33,7 @@ export async function topicScene(t: TestContext, url?: string) {
     return agent
   }
   const [ann, bob] = [await boot('ann'), await boot('bob')]
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   /** Restarts an agent, at which a peer then has rights only for the topic `news/ai`. */
   const restrict = async (agent: NodeAgent, peer: NodeAgent) => {
     const policyFile = join(folder, 'policy.toml')

@@ -85,7 +85,7 @@ serve({
     agent = (await createAgent({
       name: 'victim',
       listen: over === undefined ? [listens.tcp] : [listens.tcp, listens[over]],
-      trust: trust.map((id) => ({ agent: id as NodeAgent['id'] })),
+      trust: trust.map((id) => ({ agent: id as NodeAgent['id'], roles: ['member'] })),
       ...(limits === undefined ? {} : { limits }),
       mesh: { isOn: isMixing },
       // The bounds on QUIC are those of the package, which stores what OpenSSL answers at once.

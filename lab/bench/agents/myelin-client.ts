@@ -15,7 +15,7 @@ export const client: Client = {
     if (terms.traffic.call === 'retain') await agent.topics.retain(topic)
     const invitations: string[] = []
     for (let i = 0; i < (terms.traffic.receivers ?? 1); i += 1)
-      invitations.push(await agent.invite())
+      invitations.push(await agent.invite({ roles: ['member'] }))
     return {
       invitations,
       ready: async ([to]) => operationsOf(agent, to as AgentId, typeOf(terms))[terms.traffic.call],
@@ -30,7 +30,7 @@ export const client: Client = {
         take(payload)
         return call === 'request' ? payload : undefined
       })
-    const from = await agent.join(invitation)
+    const from = await agent.join(invitation, { roles: ['member'] })
     if (call === 'retain') void readAll(await agent.topics.inbox(topic, { from }), take)
     if (call === 'publish')
       await agent.topics.subscribe(topic, ({ payload }) => take(payload)).ready

@@ -106,8 +106,8 @@ async function watch(): Promise<void> {
 
 const commands: Readonly<Record<string, (...words: string[]) => unknown>> = {
   id: () => agent.id,
-  invite: () => agent.invite(),
-  join: (token = '') => agent.join(token),
+  invite: () => agent.invite({ roles: ['member'] }),
+  join: (token = '') => agent.join(token, { roles: ['member'] }),
   start: (...members) => cluster.start(members as (typeof agent.id)[]),
   role: () => decided(() => cluster.get('none')).then(async () => (await cluster.status()).role),
   fill: (keys) => fill(Number(keys)),

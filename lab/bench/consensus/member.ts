@@ -49,8 +49,8 @@ async function latency(count: number, act: () => Promise<unknown>): Promise<numb
 const commands: Readonly<Record<string, (...words: string[]) => unknown>> = {
   id: () => agent.id,
   pid: () => process.pid,
-  invite: () => agent.invite(),
-  join: (token) => agent.join(token ?? ''),
+  invite: () => agent.invite({ roles: ['member'] }),
+  join: (token) => agent.join(token ?? '', { roles: ['member'] }),
   start: (tolerates, ...members) =>
     agent.cluster.start(members as (typeof agent.id)[], {
       tolerates: tolerates === 'lies' ? 'lies' : 'crashes',

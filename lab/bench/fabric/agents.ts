@@ -20,7 +20,7 @@ export async function agentsAround(
   const others: NodeAgent[] = []
   for (let i = 1; i <= count; i += 1) {
     const other = await open(`other-${i}`)
-    await other.join(await first.invite())
+    await other.join(await first.invite({ roles: ['member'] }), { roles: ['member'] })
     others.push(other)
   }
   return [first, ...others]

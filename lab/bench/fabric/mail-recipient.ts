@@ -7,4 +7,4 @@ const [, , home = '', address = ''] = process.argv
 const agent = await createAgent({ name: 'recipient', home, listen: [address] })
 agent.handle('data', () => {})
 process.on('disconnect', () => void agent.close({ drainMs: 0 }).then(() => process.exit(0)))
-process.send?.(await agent.invite())
+process.send?.(await agent.invite({ roles: ['member'] }))

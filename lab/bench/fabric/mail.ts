@@ -72,7 +72,7 @@ async function senderApart(
   failed.catch(() => {})
   const [token] = await Promise.race([once(child, 'message'), failed])
   const sender = await createAgent({ name: 'sender', home: join(folder, 'sender') })
-  const id = await sender.join(String(token))
+  const id = await sender.join(String(token), { roles: ['member'] })
   return {
     send: (payload) => sender.send(id, 'data', payload, { receipt: 'stored' }),
     async [Symbol.asyncDispose]() {

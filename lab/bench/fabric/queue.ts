@@ -27,7 +27,7 @@ export async function queueArena({ waiting, critical }: QueueAmounts): Promise<A
   const sender = opened.use(await createAgent({ name: 'sender' }))
   await fill(join(home, 'mail', 'mail.db'), sender.id, waiting)
   const receiver = opened.use(await createAgent({ name: 'receiver', home, listen }))
-  await sender.join(await receiver.invite())
+  await sender.join(await receiver.invite({ roles: ['member'] }), { roles: ['member'] })
   // A handler that does little, but is never done at once.
   receiver.handle('data', async () => void (await setImmediate()))
   let arrived: (() => void) | undefined

@@ -97,11 +97,11 @@ serve({
   async start({ home, token, namesKeeper, jobs }: Start) {
     const listen = token === undefined ? ['/ip4/127.0.0.1/tcp/0'] : []
     agent = await createAgent({ home, listen, ...(jobs && { jobs }) })
-    const keeper = token === undefined ? undefined : await agent.join(token)
+    const keeper = token === undefined ? undefined : await agent.join(token, { roles: ['member'] })
     at = namesKeeper ? keeper : undefined
     run = async (input) => await (await agent.jobs.submit('bench', input, { at })).result()
   },
-  invite: () => agent.invite(),
+  invite: () => agent.invite({ roles: ['member'] }),
   work() {
     agent.jobs.work<string>('bench', ({ input }) => handle(input), { concurrency, at })
     agent.jobs.work<string>('steps', ({ step, input }) => takeSteps(step, input), {

@@ -37,12 +37,12 @@ async function receiver(): Promise<(line: string) => Promise<string>> {
     seen = 0
     return count
   })
-  console.log(await agent.invite())
+  console.log(await agent.invite({ roles: ['member'] }))
   return async () => ''
 }
 
 async function sender(): Promise<(line: string) => Promise<string>> {
-  const peer = await agent.join(word)
+  const peer = await agent.join(word, { roles: ['member'] })
   console.log('ready')
   return async (line) => {
     const [what, bytes, count] = line.split(' ')

@@ -33,7 +33,7 @@ const calls = {
     }
     const agent = await createAgent({ name: 'recipient', home, listen: ['/ip4/127.0.0.1/tcp/0'] })
     agent.handle('data', handle)
-    return await agent.invite()
+    return await agent.invite({ roles: ['member'] })
   },
 
   async connect({ home, door = '' }: Place): Promise<void> {
@@ -42,7 +42,7 @@ const calls = {
       return
     }
     const agent = await createAgent({ name: 'sender', home })
-    const id = await agent.join(door)
+    const id = await agent.join(door, { roles: ['member'] })
     send = (payload) => agent.mail.send(id, 'data', payload, { receipt: 'stored' })
   },
 

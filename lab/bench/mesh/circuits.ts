@@ -92,7 +92,8 @@ async function row(opened: AsyncDisposableStack, between: number): Promise<Way> 
     const agent = await createAgent({ name: `${i}`, listen: [...loopback] })
     opened.defer(() => agent.close({ drainMs: 0 }))
     const before = agents.at(-1)
-    if (before !== undefined) await agent.join(await before.invite())
+    if (before !== undefined)
+      await agent.join(await before.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   const ids = agents.map(({ id }) => id)

@@ -32,7 +32,7 @@ class Myelin:
         import myelin
 
         self.agent = await myelin.Agent(name="python")
-        self.far = (await self.agent.join(token))["agent"]
+        self.far = (await self.agent.join(token, roles=["member"]))["agent"]
         self.arrived = 0
         self.done = asyncio.Event()
         await self.agent.handle("flood", self.take)

@@ -52,7 +52,7 @@ async function fill(): Promise<readonly number[]> {
 async function copy(): Promise<readonly number[]> {
   await using alice = await start('alice')
   await using bob = await start('bob')
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const vault = await alice.vault.open('large')
   const tookMs = await timed(async () => {
     await vault.permit(bob.id, [{ may: ['read'] }])
@@ -82,8 +82,10 @@ async function use(): Promise<readonly number[]> {
   ]
   await using bob = await start('bob')
   const copied = await bob.vault.get('large')
-  const invitation = await alice.invite()
-  figures.push(await timed(() => bob.join(invitation).then(() => equal(copied, vault))))
+  const invitation = await alice.invite({ roles: ['member'] })
+  figures.push(
+    await timed(() => bob.join(invitation, { roles: ['member'] }).then(() => equal(copied, vault))),
+  )
   return [...figures, peakMb()]
 }
 

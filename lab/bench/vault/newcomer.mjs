@@ -30,7 +30,7 @@ else if (mode === 'clean') {
   console.log(JSON.stringify([performance.now() - startMs]))
 } else {
   await using newcomer = await createAgent({ name: 'newcomer', home: `${home}-newcomer` })
-  await newcomer.join(await founder.invite())
+  await newcomer.join(await founder.invite({ roles: ['member'] }), { roles: ['member'] })
   const [bytes, usage] = [carried(), process.cpuUsage()]
   await vault.permit(newcomer.id, [{ may: ['read', 'write'] }])
   const copy = await newcomer.vault.join('board', { from: founder.id })

@@ -63,11 +63,11 @@ serve({
     setInterval(() => {
       seen.rssBytes = Math.max(seen.rssBytes, process.memoryUsage.rss())
     }, 50)
-    return { id: agent.id, token: await agent.issueJoinToken() }
+    return { id: agent.id, token: await agent.issueJoinToken({ roles: ['member'] }) }
   },
   call: async ({ id, token }: { id: AgentId; token: string }) => {
     agent = await createAgent(common)
-    await agent.join(token)
+    await agent.join(token, { roles: ['member'] })
     void repeat('requestsMs', () => agent.request(id, 'data', payload))
     void repeat('mailsMs', () => agent.send(id, 'data', payload, { receipt: 'stored' }))
   },

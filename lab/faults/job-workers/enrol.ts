@@ -5,6 +5,6 @@ import { createAgent } from '@myelin/node'
 
 const { name, home, invitation } = JSON.parse(readFileSync(0, 'utf8'))
 const agent = await createAgent({ name, home })
-await agent.join(invitation)
+await agent.join(invitation, { roles: ['member'] })
 console.log(agent.id)
 await agent.close()

@@ -98,10 +98,13 @@ export class Stage implements AsyncDisposable {
   async enrol(name: string, released?: string): Promise<string> {
     const known = this.#ids.get(name)
     if (known !== undefined) return known
-    const [home, invitation] = [join(this.#folder, name), await this.submitter.invite()]
+    const [home, invitation] = [
+      join(this.#folder, name),
+      await this.submitter.invite({ roles: ['member'] }),
+    ]
     if (released === undefined) {
       await using agent = await createAgent({ name, home })
-      await agent.join(invitation)
+      await agent.join(invitation, { roles: ['member'] })
       this.#ids.set(name, agent.id)
     } else {
       const running = this.#run(name, [join(released, 'job-enrol.mjs')])

@@ -42,7 +42,9 @@ export async function setScene({ folder, store, broker, leaseMs }: SceneOptions)
       for (const worker of role === 'auditor' ? actors.filter(isWorker) : [])
         await agent.trust.add({ ...trusted, agent: worker.agent, name: worker.name })
       if (role === hostRole) hosts.push(agent)
-      else for (const host of hosts) await agent.join(await host.invite())
+      else
+        for (const host of hosts)
+          await agent.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
       actors.push({ name, role, home, listen, agent: agent.id })
     }
   const keeper = actors.find(({ role }) => role === 'keeper')

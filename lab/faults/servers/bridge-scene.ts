@@ -20,7 +20,7 @@ export async function bridged(
   connect: (options: BrokerOptions) => Promise<Bus>,
 ): Promise<Bridged> {
   const [agent, bob] = [await cell.agent('bridge'), await cell.agent('bob')]
-  await agent.join(await bob.invite({ roles: ['member'] }))
+  await agent.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const handled = new Set<string>()
   bob.handle('data', ({ payload }) => {
     handled.add(Buffer.from(payload).toString())

@@ -54,7 +54,7 @@ export class Guests implements AsyncDisposable {
     const name = `guest-${this.all.length + 1}`
     const agent = await createAgent({
       name,
-      certificates: { admission: 'require', revocation: 'soft' },
+      certificates: { admission: 'require', revocation: 'soft', roles: ['member'] },
       mesh: { isOn: true },
       // Routes through those who are about to be revoked would hardly ever hold.
       onion: { isOn: false },

@@ -46,7 +46,10 @@ export class Scene implements AsyncDisposable {
         await using control = await connectControl(other.home)
         // In a mesh, a join can meet a call without the token, and is refused with it.
         await until(async () =>
-          own.call('join', { token: (await control.call('invite', {})).token }),
+          own.call('join', {
+            token: (await control.call('invite', { roles: ['member'] })).token,
+            roles: ['member'],
+          }),
         )
       }
       daemons.push(daemon)

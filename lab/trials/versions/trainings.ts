@@ -53,7 +53,9 @@ async function train({ work, coordinate }: Training, root: string): Promise<bool
   const coordinator = agents.use(chief.parts.agent)
   for (let place = 0; place < workers; place += 1) {
     const party = await partyOf(roots[place % 2]!, stop.signal)
-    await agents.use(party.parts.agent).join(await coordinator.invite())
+    await agents
+      .use(party.parts.agent)
+      .join(await coordinator.invite({ roles: ['member'] }), { roles: ['member'] })
     work(party, coordinator.id, place).catch((error) => stop.abort(error))
   }
   using _limit = setTimeout(() => stop.abort(new Error('the training does not end')), 120_000)

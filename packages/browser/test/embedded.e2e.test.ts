@@ -23,7 +23,7 @@ test('mail that was stored and not read is there after a restart, in order', asy
   const desk = await openDesk(t)
   const host = nodeHost()
   const first = await openApp(host)
-  await first.join(await desk.invite())
+  await first.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   const large = 'x'.repeat(1_000_000)
   assert.equal((await first.request(desk.id, 'json', large)).payload, large)
   const sent = Array.from({ length: 12 }, (_, i) => i)
@@ -42,7 +42,7 @@ test('mail that the app cannot store stays with its sender also through a restar
   const desk = await openDesk(t)
   const file = new MemoryFile()
   const first = await openApp(nodeHost(file))
-  await first.join(await desk.invite())
+  await first.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   file.changesLeft = 0
   let isConfirmed = false
   const stored = desk.mail.send(first.id, 'json', 'keep me').then(() => {
@@ -66,7 +66,7 @@ test('a host with WebSockets alone joins over them, with a key of its own', asyn
   const overTcp = await (await openDesk(t)).invite()
   await assert.rejects(app.join(overTcp), { code: 'BROWSER_JOIN', message: /tcp\/4682\/ws$/ })
   const desk = await openDesk(t, '/ip4/127.0.0.1/tcp/0/ws')
-  await app.join(await desk.invite())
+  await app.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.equal((await app.request(desk.id, 'json', 7)).payload, 7)
   assert.equal(desk.peers()[0]?.agent, agentIdOf(identity.publicKey))
   await app.close()

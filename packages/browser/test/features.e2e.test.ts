@@ -38,7 +38,7 @@ test('the vault of an app is whole after cleaning and a crash, and can be forgot
   assert.equal((await second.vault.check('board')).isWhole, true)
   assert.equal((await second.groups.open('alone')).isMember, true)
   await using desk = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
-  await second.join(await desk.invite())
+  await second.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   await again.permit(desk.id, [{ may: ['read'] }])
   const copy = await desk.vault.join('board')
   await eventually(() => copy.get('count') === 5)

@@ -46,7 +46,7 @@ test('unread mail beyond the quota is refused, and dead letters keep their space
   const [desk, file] = [await openDesk(t), new MemoryFile()]
   const app = await (await embed(nodeHost(file))).createAgent({ home: 'main' })
   t.after(() => app.close())
-  await app.join(await desk.invite())
+  await app.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   const large = text(7 * mib)
   const assertFull = () =>
     assert.rejects(desk.mail.send(app.id, 'json', large, { retries: 0 }), /has no room/)
@@ -68,7 +68,7 @@ test('unread mail beyond the quota is refused, and dead letters keep their space
 
 test('all that mail stores counts towards its share, however small each mail is', async (t) => {
   const [desk, app] = [await openDesk(t), await openSmallApp(t)]
-  await app.join(await desk.invite())
+  await app.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   let confirmed = 0
   await assert.rejects(async () => {
     for (; confirmed < 1000; confirmed += 1)
@@ -84,7 +84,7 @@ test('all that mail stores counts towards its share, however small each mail is'
 
 test('messages of a full group wait until earlier ones are read, and none is lost', async (t) => {
   const [desk, app] = [await openDesk(t), await openSmallApp(t)]
-  await app.join(await desk.invite())
+  await app.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   const team = await desk.groups.create('team')
   await team.invite(app.id)
   await eventually(async () => (await app.groups.invitations()).length === 1)
@@ -117,12 +117,16 @@ test('on a full disk an app opens and reads, and it writes again when there is r
   const [desk, before] = [await openDesk(t), new MemoryFile()]
   const open = async (file: MemoryFile) => {
     const myelin = await embed(nodeHost(file))
-    const app = await myelin.createAgent({ home: 'main', features, trust: [{ agent: desk.id }] })
+    const app = await myelin.createAgent({
+      home: 'main',
+      features,
+      trust: [{ agent: desk.id, roles: ['member'] }],
+    })
     t.after(() => app.close().catch(() => {}))
     return app
   }
   const first = await open(before)
-  await first.join(await desk.invite())
+  await first.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] })
   const team = await desk.groups.create('team')
   await team.invite(first.id)
   await eventually(async () => (await first.groups.invitations()).length === 1)

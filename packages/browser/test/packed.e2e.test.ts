@@ -122,7 +122,10 @@ test('an app without groups and vaults needs only three files', async () => {
   const { embed } = await import(pathToFileURL(join(folder, 'embedded.mjs')).href)
   await using desk = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using app = await (await embed(nodeHost(new MemoryFile()))).createAgent({ home: 'main' })
-  assert.equal(await app.join(await desk.invite()), desk.id)
+  assert.equal(
+    await app.join(await desk.invite({ roles: ['member'] }), { roles: ['member'] }),
+    desk.id,
+  )
 })
 
 /** `/myelin.mjs` is a second copy of the main module. */

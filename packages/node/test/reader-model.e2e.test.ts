@@ -166,7 +166,7 @@ async function play(seed: number, facts: Set<string>): Promise<void> {
 }
 
 async function meet(ann: NodeAgent, bob: NodeAgent): Promise<[string, string]> {
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   await ann.topics.retain('news', { bytesMax: 2000 })
   ;(await bob.topics.inbox('news', { from: ann.id }))[Symbol.dispose]()
   await (await ann.groups.create('team', { suite: 1 })).invite(bob.id)

@@ -20,7 +20,10 @@ for (const mode of ['async', 'sync']) {
   test(`${mode} Python and TypeScript keep each other's contracts`, { skip }, async () => {
     await using opened = new AsyncDisposableStack()
     const host = opened.use(await createAgent({ name: 'host', listen: ['/ip4/127.0.0.1/tcp/0'] }))
-    const python = startPython(['contract_peer.py', mode, await host.invite()], opened)
+    const python = startPython(
+      ['contract_peer.py', mode, await host.invite({ roles: ['member'] })],
+      opened,
+    )
     const id: string = await python.read()
     const refusal = (text: string) => ({
       code: 'FABRIC_HANDLER_REFUSED',

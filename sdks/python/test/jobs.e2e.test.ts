@@ -11,7 +11,7 @@ const values = [null, 2n ** 63n, 0.5, Uint8Array.of(1), { é: [] }]
 test('Python and TypeScript work on each other’s jobs', { skip }, async () => {
   await using opened = new AsyncDisposableStack()
   const host = opened.use(await createAgent({ name: 'host', listen: ['/ip4/127.0.0.1/tcp/0'] }))
-  const python = startPython(['job_peer.py', await host.invite()], opened)
+  const python = startPython(['job_peer.py', await host.invite({ roles: ['member'] })], opened)
   const id: AgentId = await python.read()
 
   const job = await host.jobs.submit('python', values)

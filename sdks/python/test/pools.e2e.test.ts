@@ -26,7 +26,7 @@ async function pythonMember(
   hosts: readonly NodeAgent[],
   opened: AsyncDisposableStack,
 ) {
-  const tokens = await Promise.all(hosts.map((host) => host.invite()))
+  const tokens = await Promise.all(hosts.map((host) => host.invite({ roles: ['member'] })))
   const { tell, read } = startPython(['pool_member.py', mode, ...tokens], opened)
   const ask = (word: string) => {
     tell(word)

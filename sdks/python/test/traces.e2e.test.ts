@@ -22,7 +22,10 @@ for (const mode of ['async', 'sync']) {
     for (const type of ['ask', 'parts', 'lookup']) registerBytes(host, type)
     const seen: (string | undefined)[] = []
     host.handle('lookup', () => void seen.push(sdk.active()))
-    const python = startPython(['trace_peer.py', mode, await host.invite()], opened)
+    const python = startPython(
+      ['trace_peer.py', mode, await host.invite({ roles: ['member'] })],
+      opened,
+    )
     const id: AgentId = await python.read()
     const ask = (word: string) => {
       python.tell(word)

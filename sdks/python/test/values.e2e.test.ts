@@ -21,7 +21,7 @@ test('text stays text on every path', { skip: skipWithoutPython }, async () => {
   for (const type of types) node.handle(type, take)
   node.topics.subscribe('texts', take)
   const python = startPython(['value_peer.py'], opened)
-  python.tell(await node.invite())
+  python.tell(await node.invite({ roles: ['member'] }))
   await python.read()
   await assert.rejects(node.send('python', 'raw', 'text'), { code: 'WIRE_PAYLOAD_INVALID' })
   for (const value of [...texts, 42, { a: 1 }]) {

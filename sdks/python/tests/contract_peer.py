@@ -46,7 +46,7 @@ async def asynchronous(token):
     async with myelin.Agent() as agent:
         for contract, handler in HANDLERS.items():
             await agent.handle(contract, handler)
-        await agent.join(token)
+        await agent.join(token, roles=["member"])
         topic = await agent.subscribe("paid", type=refund)
         say(agent.id)
         await asyncio.to_thread(sys.stdin.readline)
@@ -64,7 +64,7 @@ def blocking(token):
     with myelin.sync.Agent() as agent:
         for contract, handler in HANDLERS.items():
             agent.handle(contract, handler)
-        agent.join(token)
+        agent.join(token, roles=["member"])
         topic = agent.subscribe("paid", type=refund)
         say(agent.id)
         sys.stdin.readline()

@@ -11,7 +11,7 @@ def say(value):
 
 
 with myelin.sync.Agent() as agent:
-    agent.join(sys.argv[1])
+    agent.join(sys.argv[1], roles=["member"])
 
     @agent.jobs.worker("python")
     def echo(job):

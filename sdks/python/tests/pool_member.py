@@ -30,7 +30,7 @@ async def with_asyncio():
         news = await mesh.subscribe("news")
         serving = await mesh.serve("python", "who_is", lambda _: [MODE])
         for token in TOKENS:
-            await agent.join(token)
+            await agent.join(token, roles=["member"])
         say(agent.id)
         while word := (await asyncio.to_thread(sys.stdin.readline)).strip():
             if word == "list":
@@ -53,7 +53,7 @@ def without_asyncio():
         news = mesh.subscribe("news")
         serving = mesh.serve("python", "who_is", lambda _: [agent.status()["name"]], concurrency=2)
         for token in TOKENS:
-            agent.join(token)
+            agent.join(token, roles=["member"])
         say(agent.id)
 
         def ask(**options):

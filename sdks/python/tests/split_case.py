@@ -69,7 +69,7 @@ class SplitCase(unittest.TestCase):
         for name in ("bob", "carol", "dave"):
             server = cls.enterClassContext(Agent(name=name, listen=LOOPBACK, settings=cls.settings))
             for other in [cls.alice, *(cls.servers if cls.are_linked else ())]:
-                other.join(server.invite())
+                other.join(server.invite(roles=["member"]), roles=["member"])
             cls.servers.append(server)
 
     def saved(self, family="llama", **options):

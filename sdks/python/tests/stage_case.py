@@ -46,7 +46,7 @@ class StageCase(unittest.TestCase):
         torch.set_num_threads(1)
         cls.bob = cls.enterClassContext(Agent(name="bob", listen=LOOPBACK))
         cls.alice = cls.enterClassContext(Agent())
-        cls.alice.join(cls.bob.invite())
+        cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
 
     def setUp(self):
         from myelin._stage_program import program_of
@@ -66,7 +66,7 @@ class StageCase(unittest.TestCase):
 
     def other_caller(self):
         agent = self.enterContext(Agent())
-        agent.join(self.bob.invite())
+        agent.join(self.bob.invite(roles=["member"]), roles=["member"])
         return agent
 
     @contextlib.contextmanager

@@ -33,7 +33,7 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         alice = cls.enterClassContext(SyncAgent(cls.folder / "alice", name="alice"))
         bob = cls.enterClassContext(SyncAgent(cls.folder / "bob", name="bob", listen=LOOPBACK))
-        alice.join(bob.invite())
+        alice.join(bob.invite(roles=["member"]), roles=["member"])
         cls.token = bob.invite()
 
     async def asyncSetUp(self):
@@ -258,7 +258,7 @@ class Programs(unittest.TestCase):
             (unused,) = bob.invitations()
             self.assertTrue(bob.withdraw(unused["id"]))
             self.assertEqual(bob.invitations(), [])
-            alice.join(bob.invite())
+            alice.join(bob.invite(roles=["member"]), roles=["member"])
             self.assertEqual(alice.request("bob", "echo", "hello").text, "hello")
             with bob.messages("note") as notes:
                 alice.send("bob", "note", "one")

@@ -25,7 +25,7 @@ class Core(unittest.TestCase):
         cls.home = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "alice"
         cls.alice = cls.enterClassContext(Agent(cls.home, name="alice"))
         cls.bob = cls.enterClassContext(Agent(name="bob", listen=LOOPBACK))
-        cls.alice.join(cls.bob.invite())
+        cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
 
     def assert_typed(self, value, kind):
         self.assertIs(type(value), dict)

@@ -18,7 +18,7 @@ class DroppedReaders(unittest.IsolatedAsyncioTestCase):
         alice = cls.enterClassContext(SyncAgent(cls.folder / "alice", name="alice"))
         bob = SyncAgent(cls.folder / "bob", name="bob", listen="/ip4/127.0.0.1/tcp/0")
         cls.blocking_bob = cls.enterClassContext(bob)
-        alice.join(bob.invite())
+        alice.join(bob.invite(roles=["member"]), roles=["member"])
 
     async def asyncSetUp(self):
         self.alice = await self.enterAsyncContext(myelin.Agent(self.folder / "alice"))

@@ -291,7 +291,7 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         for type in ("open", "closed", "needy", "paced"):
             await self.bob.handle(type, lambda message: message.array().size)
         async with myelin.Agent() as carol:
-            await carol.join(self.host.invite(roles=["narrow"]))
+            await carol.join(self.host.invite(roles=["narrow"]), roles=["member"])
             self.assertEqual((await carol.request("bob", "open", large())).value, large().size)
             for type, code in (("closed", "FABRIC_FORBIDDEN"), ("needy", "FABRIC_INCAPABLE")):
                 await self.fails(code, "", carol.request("bob", type, large()))
@@ -305,13 +305,13 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         settings = {"limits.messageBytesMax": 2 * MIB}
         async with myelin.Agent(name="dora", listen=LOOPBACK, settings=settings) as dora:
             await dora.handle("any", print)
-            await self.alice.join(await dora.invite())
+            await self.alice.join(await dora.invite(roles=["member"]), roles=["member"])
             await self.fails("DOOR_TOO_LARGE", "messageBytesMax", self.alice.request("dora", "any", large()))
 
     async def test_the_caller_of_a_pool_fetches_a_large_answer(self):
         options = {"listen": LOOPBACK, "settings": {"mesh.isOn": True}}
         async with myelin.Agent(**options) as worker, myelin.Agent(**options) as caller:
             await worker.mesh.serve("pool", "make", lambda message: large())
-            await caller.join(await worker.invite())
+            await caller.join(await worker.invite(roles=["member"]), roles=["member"])
             answer = await caller.mesh.anycast("pool", "make")
             self.assertEqual((answer.sender, answer.array().size), (worker.id, large().size))

@@ -48,7 +48,7 @@ class Blocking(unittest.TestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.alice = cls.enterClassContext(Agent(cls.folder / "alice", name="alice"))
         cls.bob = cls.enterClassContext(Agent(cls.folder / "bob", name="bob", listen=LOOPBACK))
-        cls.alice.join(cls.bob.invite())
+        cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
 
     def test_a_forked_worker_gets_an_error_until_it_starts_the_agent_again(self):
         with multiprocessing.get_context("fork").Pool(1) as pool:

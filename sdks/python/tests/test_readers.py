@@ -16,7 +16,7 @@ class Readers(unittest.TestCase):
         folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.ann = cls.enterClassContext(Agent(folder / "ann", name="ann", listen="/ip4/127.0.0.1/tcp/0"))
         cls.bob = cls.enterClassContext(Agent(folder / "bob", name="bob", listen="/ip4/127.0.0.1/tcp/0"))
-        cls.bob.join(cls.ann.invite())
+        cls.bob.join(cls.ann.invite(roles=["member"]), roles=["member"])
 
     def assert_bounded(self, open):
         """The source has the values "bad" and "good", and gives each message two attempts."""
@@ -39,7 +39,7 @@ class Readers(unittest.TestCase):
 
     def test_a_loop_that_closes_its_agent_does_not_wait_for_itself(self):
         with Agent() as eve, self.assertNoLogs("myelin", "WARNING"):
-            eve.join(self.ann.invite())
+            eve.join(self.ann.invite(roles=["member"]), roles=["member"])
             self.ann.mail(eve.id, "json", 1)
             for _ in eve.inbox():
                 eve.close()

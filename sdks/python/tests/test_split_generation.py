@@ -94,7 +94,7 @@ class Generation(SplitCase):
         whole, _ = self.both()
         with Agent() as eve:
             for server in self.servers:
-                eve.join(server.invite(roles=["least"]))
+                eve.join(server.invite(roles=["least"]), roles=["member"])
             assert_close(generated(load_model(eve, self.model, wait=0)), generated(whole))
 
     def test_the_error_names_a_role_or_an_option_that_hides_a_stage(self):
@@ -386,7 +386,7 @@ class Generation(SplitCase):
 
         async def run():
             async with myelin.Agent(listen=LOOPBACK) as server, myelin.Agent() as caller:
-                await caller.join(await server.invite())
+                await caller.join(await server.invite(roles=["member"]), roles=["member"])
                 async with await serve_layers(server, folder):
                     self.assertRaisesRegex(RuntimeError, "to_thread", load_model, caller, folder)
                     return await asyncio.to_thread(lambda: generated(load_model(caller, folder)))

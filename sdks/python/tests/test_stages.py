@@ -88,7 +88,7 @@ class Stages(unittest.TestCase):
         settings = {"access.policyFile": str(cls.folder / "policy.toml")}
         cls.bob = cls.enterClassContext(Agent(name="bob", listen=LOOPBACK, settings=settings))
         cls.alice = cls.enterClassContext(Agent(cls.folder / "alice"))
-        cls.alice.join(cls.bob.invite())
+        cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
 
     def served(self, module, name="part", **options):
         self.stage = self.enterContext(serve(self.bob, name, module, **options))
@@ -248,7 +248,7 @@ class Stages(unittest.TestCase):
     def test_a_dead_agent_is_a_lost_stage(self):
         with Agent(name="carol", listen=LOOPBACK) as carol:
             serve(carol, "part", layers())
-            self.alice.join(carol.invite())
+            self.alice.join(carol.invite(roles=["member"]), roles=["member"])
             y = RemoteModule(self.alice, "carol", "part")(batch())
             with self.assertLogs("myelin"):
                 carol._inner._life.child.process.kill()
@@ -283,8 +283,8 @@ class Stages(unittest.TestCase):
         self.trained(there)
         before = copy.deepcopy(there.state_dict())
         with Agent() as reader, Agent() as other:
-            reader.join(self.bob.invite(roles=["reader"]))
-            other.join(self.bob.invite(roles=["nothing"]))
+            reader.join(self.bob.invite(roles=["reader"]), roles=["member"])
+            other.join(self.bob.invite(roles=["nothing"]), roles=["member"])
             remote = RemoteModule(reader, "bob", "part")
             for refused in (
                 lambda: RemoteModule(other, "bob", "part").eval()(batch()),
@@ -307,7 +307,7 @@ class Stages(unittest.TestCase):
         there = nn.utils.parametrizations.spectral_norm(nn.Linear(4, 4))
         self.trained(there)
         with Agent() as reader:
-            reader.join(self.bob.invite(roles=["reader"]))
+            reader.join(self.bob.invite(roles=["reader"]), roles=["member"])
             with self.assertRaisesRegex(MyelinError, "^FABRIC_INCAPABLE"):
                 RemoteModule(reader, "bob", "part").train()(batch())
 
@@ -332,7 +332,7 @@ class Stages(unittest.TestCase):
     def test_agents_with_asyncio_serve_and_call(self):
         async def run():
             async with myelin.Agent(name="dora", listen=LOOPBACK) as dora, myelin.Agent() as emil:
-                await emil.join(await dora.invite())
+                await emil.join(await dora.invite(roles=["member"]), roles=["member"])
                 async with await serve(dora, "part", there):
                     remote = RemoteModule(emil, "dora", "part")
                     self.assertRaisesRegex(RuntimeError, "to_thread", remote, x)

@@ -24,7 +24,7 @@ import time, torch
 from myelin.stages import RemoteModule
 from myelin.sync import Agent
 agent = Agent().start()
-agent.join(input())
+agent.join(input(), roles=["member"])
 remote = RemoteModule(agent, "bob", "part")
 remote(torch.ones(8)).sum().backward()
 kept = remote(torch.ones(8))
@@ -63,7 +63,7 @@ class StageCallers(StageCase):
         self.trained()
         home = self.enterContext(tempfile.TemporaryDirectory())
         with Agent(home) as one, Agent(home) as other:
-            one.join(self.bob.invite())
+            one.join(self.bob.invite(roles=["member"]), roles=["member"])
             first, second = self.split(one), self.split(other)
             for model, seed in ((first, 1), (second, 2), (first, 3), (second, 4)):
                 loss_of(model, seed).backward()
@@ -77,7 +77,7 @@ class StageCallers(StageCase):
     def test_a_step_without_the_gradients_of_an_ended_caller_is_warned(self):
         self.trained()
         with Agent() as other:
-            other.join(self.bob.invite())
+            other.join(self.bob.invite(roles=["member"]), roles=["member"])
             loss_of(self.split(other), 1).backward()
         self.assert_soon(lambda: self.there[0].weight.grad is None)
         loss_of(model := self.split(), 2).backward()
@@ -98,7 +98,7 @@ class StageCallers(StageCase):
     def test_gradients_are_shared_on_request(self):
         self.trained(shared_gradients=True)
         with Agent() as other:
-            other.join(self.bob.invite())
+            other.join(self.bob.invite(roles=["member"]), roles=["member"])
             loss_of(self.split(other), 1).backward()
         loss_of(model := self.split(), 2).backward()
         model[1].step()
@@ -116,7 +116,7 @@ class StageCallers(StageCase):
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
         with subprocess.Popen([sys.executable, "-c", KILLED_CALLER], **pipes) as caller:
             try:
-                print(self.bob.invite(), file=caller.stdin, flush=True)
+                print(self.bob.invite(roles=["member"]), file=caller.stdin, flush=True)
                 caller.stdout.readline()
                 self.assertEqual(self.stage.kept_batches, 1)
                 self.assertIsNotNone(self.there[0].weight.grad)

@@ -37,7 +37,7 @@ class Shared(unittest.IsolatedAsyncioTestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.owner = alice = cls.enterClassContext(SyncAgent(cls.folder / "alice", name="alice"))
         bob = cls.enterClassContext(SyncAgent(cls.folder / "bob", name="bob", listen=LOOPBACK))
-        alice.join(bob.invite())
+        alice.join(bob.invite(roles=["member"]), roles=["member"])
         alice.cluster.start()
         bob.cluster.join(["alice"])
         alice.cluster.add("bob")
@@ -299,7 +299,7 @@ class Shared(unittest.IsolatedAsyncioTestCase):
 class Apart(unittest.IsolatedAsyncioTestCase):
     async def test_a_holder_learns_that_its_lock_is_lost(self):
         async with myelin.Agent(name="a", listen=LOOPBACK) as a, myelin.Agent(name="b") as b:
-            await b.join(await a.invite())
+            await b.join(await a.invite(roles=["member"]), roles=["member"])
             await asyncio.gather(a.cluster.start(["b"]), b.cluster.start(["a"]))
             with self.assertRaises(myelin.LockLost):
                 async with a.cluster.lock("leader", ttl=2) as lock:
@@ -310,14 +310,14 @@ class Apart(unittest.IsolatedAsyncioTestCase):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         a, b = (functools.partial(SyncAgent, folder / name, name=name, listen=LOOPBACK) for name in "ab")
         with a() as first, b() as second:
-            second.join(first.invite())
+            second.join(first.invite(roles=["member"]), roles=["member"])
             first.vault.open("plan").permit("b")
             second.vault.join("plan", founder="a")
         for start, value in ((a, 1.0), (b, 2)):
             with start() as alone:
                 alone.vault.open("plan").set("step", value)
         with a() as first, b() as second:
-            second.join(first.invite())
+            second.join(first.invite(roles=["member"]), roles=["member"])
             vault = second.vault.open("plan")
             vault.sync(copies="all", timeout=PATIENCE)
             (lost,) = vault.conflicts()

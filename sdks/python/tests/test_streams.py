@@ -29,7 +29,7 @@ class Streams(unittest.IsolatedAsyncioTestCase):
         cls.near = cls.enterClassContext(SyncAgent(cls.folder / "alice", name="alice"))
         bob = SyncAgent(cls.folder / "bob", name="bob", listen="/ip4/127.0.0.1/tcp/0")
         cls.far = cls.enterClassContext(bob)
-        cls.near.join(cls.far.invite())
+        cls.near.join(cls.far.invite(roles=["member"]), roles=["member"])
         logging.disable(logging.ERROR)
         cls.addClassCleanup(logging.disable, logging.NOTSET)
 

@@ -32,7 +32,7 @@ class Values(unittest.TestCase):
     def setUpClass(cls) -> None:
         cls.alice = cls.enterClassContext(Agent(name="alice"))
         cls.bob = cls.enterClassContext(Agent(name="bob", listen="/ip4/127.0.0.1/tcp/0"))
-        cls.alice.join(cls.bob.invite())
+        cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
         cls.inbox = cls.bob.inbox("letter")
 
     def travels(self, value: Any, form: Any) -> None:

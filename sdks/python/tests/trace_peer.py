@@ -47,7 +47,7 @@ def model():
 def in_loop(token):
     async def main():
         async with myelin.Agent() as agent:
-            host = (await agent.join(token))["agent"]
+            host = (await agent.join(token, roles=["member"]))["agent"]
 
             async def ask(message):
                 with tracer.start_as_current_span("model"):
@@ -75,7 +75,7 @@ def in_loop(token):
 
 def in_threads(token):
     with myelin.sync.Agent() as agent:
-        host = agent.join(token)["agent"]
+        host = agent.join(token, roles=["member"])["agent"]
 
         def ask(message):
             with tracer.start_as_current_span("model"):

@@ -25,7 +25,7 @@ async def main() -> None:
         await agent.handle("json", tell)
         await agent.handle("ask", lambda message: message.value)
         await agent.handle("parts", parts)
-        await agent.join((await asyncio.to_thread(sys.stdin.readline)).strip())
+        await agent.join((await asyncio.to_thread(sys.stdin.readline)).strip(), roles=["member"])
         print("true", flush=True)
         await asyncio.to_thread(sys.stdin.read)
 

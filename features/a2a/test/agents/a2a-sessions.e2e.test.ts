@@ -19,7 +19,7 @@ test('an agent serves A2A in its sessions, and knows its clients by their keys',
   const own = { listen: ['/ip4/127.0.0.1/tcp/0'], logger }
   await using alice = await createAgent({ name: 'alice', ...own })
   await using bob = await createAgent({ name: 'bob', logger })
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const card = { name: 'greeter', description: 'Greets.', version: '1', skills: [] }
   const agents = [{ path: '', card, worker }]
   await using server = await serveA2a({ port: 0, agents, clock, logger, sessions: alice })

@@ -21,7 +21,7 @@ async function openPartners(t: TestContext, options: { home?: string } = {}) {
     await openLaptop(t),
     await openLaptop(t, { name: 'server', ...options }),
   ]
-  await server.agent.join(await laptop.agent.invite())
+  await server.agent.join(await laptop.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const owner = await otherOwnerAt(server)
   await laptop.human.decide(await otherOwnerAt(laptop), true)
   await server.human.decide(owner, true)

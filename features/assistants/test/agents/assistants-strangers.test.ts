@@ -109,7 +109,7 @@ test(
 test('a letter to a stranger leaves only when the person accepts its owner', slow, async (t) => {
   const { agent, coder, human } = await openLaptop(t)
   const other = await openAgent(t, { name: 'other' })
-  await other.join(await agent.invite())
+  await other.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const guest = await other.assistants.join({ name: 'guest', client: 'kit', project: 'shop' })
   const theirs = await other.assistants.human()
   const send = () => coder.send({ to: 'guest@other', text: 'Hello.' }).catch(() => undefined)

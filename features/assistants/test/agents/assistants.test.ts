@@ -22,7 +22,8 @@ async function machines(t: TestContext, names: readonly string[], keys: readonly
       listen: [`/memory/assistants-${doors}`],
       mesh: { admission: 'accept', key: keys[i] ?? shared },
     })
-    for (const other of agents) await agent.join(await other.invite())
+    for (const other of agents)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   t.after(async () => {

@@ -22,7 +22,7 @@ type Machine = Awaited<ReturnType<typeof openMachine>>
 
 /** The two trust each other, and their owners accept each other. */
 async function introduce(a: Machine, b: Machine) {
-  await b.agent.join(await a.agent.invite())
+  await b.agent.join(await a.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const pairs = [
     [a, b],
     [b, a],
@@ -150,8 +150,8 @@ test(
     ])
     const [a, b, c] = machines
     // The owners of a and b have not met, so only the cluster can tell b of the leases of a.
-    await b.agent.join(await a.agent.invite())
-    await c.agent.join(await a.agent.invite())
+    await b.agent.join(await a.agent.invite({ roles: ['member'] }), { roles: ['member'] })
+    await c.agent.join(await a.agent.invite({ roles: ['member'] }), { roles: ['member'] })
     await introduce(b, c)
     const ids = machines.map(({ agent }) => agent.id)
     await Promise.all(machines.map(({ agent }) => agent.cluster.start(ids)))

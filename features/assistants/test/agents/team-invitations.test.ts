@@ -206,7 +206,7 @@ test('an open invitation keeps no machine of a removed colleague trusted', slow,
 test('an invitation does not undo the later refusal of a stranger', slow, async (t) => {
   const [laptop, pc] = await twoOwners(t)
   const { token } = await laptop.team.invite()
-  await pc.agent.join(await laptop.agent.invite())
+  await pc.agent.join(await laptop.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const { ownerId } = await eventually(async () =>
     (await laptop.human.overview()).machines.find(({ isOwn }) => !isOwn),
   )

@@ -28,7 +28,7 @@ async function openWorld() {
   const bob = opened.use(await createAgent({ name: 'robert' }))
   const other = opened.use(await createAgent({ name: 'bob' }))
   for (const peer of [bob, other]) {
-    await peer.join(await agent.invite())
+    await peer.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
     peer.handle('data', () => bytes(peer.id))
     peer.handle('echo', ({ payload }) => payload)
   }

@@ -28,7 +28,7 @@ test('no message overtakes mail in the inbox, even after a restart', {
   const next = () => utf8Encode(`${sent++}`)
   for (const isFirst of [true, false]) {
     await using agent = await createAgent({ home })
-    await agent.join(await bob.invite())
+    await agent.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
     const crossing = crossingOf(agent, [])
     using intake = new BusIntake(crossing, systemClock, silentLogger)
     const take = () =>

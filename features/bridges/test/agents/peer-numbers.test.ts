@@ -14,7 +14,7 @@ test('the numbers of a peer reach a program as they were written', { tags: ['slo
   const got: unknown[] = []
   using _messages = crossing.receive(async ({ payload }) => void got.push(utf8Decode(payload)))
   using _news = crossing.subscribe('news', (_topic, payload) => got.push(utf8Decode(payload)))
-  await bob.join(await agent.invite())
+  await bob.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
   await eventually(() => agent.peers().length === 1)
   for (const type of ['json', 'reading']) {
     // Programs in other languages write numbers that JavaScript cannot.

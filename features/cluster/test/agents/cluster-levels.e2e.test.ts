@@ -14,7 +14,8 @@ async function acquainted(names: readonly string[], open: AsyncDisposableStack) 
   for (const name of names) {
     const agent = await createAgent({ name, listen: ['/ip4/127.0.0.1/tcp/0'] })
     open.defer(() => agent.close({ drainMs: 0 }))
-    for (const other of agents) await agent.join(await other.invite())
+    for (const other of agents)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents as [NodeAgent, ...NodeAgent[]]

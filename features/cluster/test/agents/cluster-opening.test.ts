@@ -11,7 +11,7 @@ async function pair(t: TestContext): Promise<[NodeAgent, NodeAgent]> {
   const listen = ['/ip4/127.0.0.1/tcp/0']
   const [ann, bob] = [await createAgent({ listen }), await createAgent({ listen })]
   t.after(() => Promise.all([ann.close(), bob.close()]))
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   await bob.sessions.ping(ann.id)
   return [ann, bob]
 }

@@ -40,7 +40,8 @@ for (const { name, skip = false, open } of places) {
     for (const own of ['ann', 'ben', 'cem']) {
       const agent = await createAgent({ name: own, listen: ['/ip4/127.0.0.1/tcp/0'] })
       opened.defer(() => agent.close({ drainMs: 0 }))
-      for (const other of agents) await agent.join(await other.invite())
+      for (const other of agents)
+        await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
       agents.push(agent)
     }
     const members = agents.map(({ id }) => id)

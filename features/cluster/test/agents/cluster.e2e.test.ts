@@ -22,9 +22,9 @@ async function start(name: string): Promise<NodeAgent> {
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'myelin-cluster-'))
   const [a, b, c] = (await Promise.all(names.map(start))) as [NodeAgent, NodeAgent, NodeAgent]
-  await b.join(await a.invite())
-  await c.join(await a.invite())
-  await c.join(await b.invite())
+  await b.join(await a.invite({ roles: ['member'] }), { roles: ['member'] })
+  await c.join(await a.invite({ roles: ['member'] }), { roles: ['member'] })
+  await c.join(await b.invite({ roles: ['member'] }), { roles: ['member'] })
   await Promise.all([a, b, c].map((agent) => agent.cluster.start([a.id, b.id, c.id])))
 })
 
@@ -79,7 +79,8 @@ test('a cluster of four goes on although one of them is away or lies', {
   )
   try {
     for (const [i, agent] of four.entries())
-      for (const other of four.slice(0, i)) await agent.join(await other.invite())
+      for (const other of four.slice(0, i))
+        await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     const members = four.map(({ id }) => id)
     // Both spellings found the same cluster.
     await Promise.all(
@@ -113,7 +114,8 @@ test('a cluster that tolerates lies takes in an agent when two members want it',
   )
   try {
     for (const [i, agent] of five.entries())
-      for (const other of five.slice(0, i)) await agent.join(await other.invite())
+      for (const other of five.slice(0, i))
+        await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     const founders = five.slice(0, 4).map(({ id }) => id)
     await Promise.all(five.map((agent) => agent.cluster.start(founders, { tolerates: 'lies' })))
     const [p, q, r, , t] = five as [NodeAgent, NodeAgent, NodeAgent, NodeAgent, NodeAgent]

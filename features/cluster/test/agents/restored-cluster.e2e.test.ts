@@ -42,7 +42,8 @@ async function clusterOf(t: TestContext, names: string[], tolerates: 'crashes' |
   }
   for (const [i, name] of names.entries()) {
     await start(name)
-    for (const other of names.slice(0, i)) await at(name).join(await at(other).invite())
+    for (const other of names.slice(0, i))
+      await at(name).join(await at(other).invite({ roles: ['member'] }), { roles: ['member'] })
   }
   const ids = names.map((name) => at(name).id)
   await Promise.all(names.map((name) => at(name).cluster.start(ids, { tolerates })))
@@ -73,7 +74,7 @@ test('a member whose log is damaged obeys no peer outside of its cluster', {
 }, async (t) => {
   const { root, at, start, stop } = await clusterOf(t, ['ann', 'ben', 'cem'], 'crashes')
   await start('eve')
-  await at('eve').join(await at('ann').invite())
+  await at('eve').join(await at('ann').invite({ roles: ['member'] }), { roles: ['member'] })
   await stop('ann', 'ben', 'cem')
   const folder = join(root, 'ann', 'cluster')
   for (const name of readdirSync(folder).filter((one) => one.startsWith('snapshot-')))

@@ -138,7 +138,7 @@ test('the owner sees a machine, and ends leases wherever they are kept', inChrom
   // Each machine is alone, so it keeps the lease of its assistant.
   await reviewer.lease({ pattern: 'src/**', forMs: 600_000 })
   await author.lease({ pattern: 'docs/**', forMs: 600_000 })
-  await laptop.agent.join(await server.agent.invite())
+  await laptop.agent.join(await server.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const page = await openDashboard(await openBrowser(t), laptop, { view: '/assistants' })
   const machines = page.getByRole('region', { name: '2 machines' })
   await machines.getByText(/127\.0\.0\.1/).waitFor()

@@ -20,10 +20,10 @@ test('a bundle reaches an agent that was never there with its sender, though the
     createAgent({ name: 'relay', home, passphrase: 'quiet', listen: ['/memory/dtn-relay'], dtn })
   const before = await startRelay()
   await using bob = await createAgent({ name: 'bob', dtn })
-  await bob.join(await before.issueJoinToken())
+  await bob.join(await before.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await bob.disconnect(before.id)
   const alice = await createAgent({ name: 'alice', dtn })
-  await alice.join(await before.issueJoinToken())
+  await alice.join(await before.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const payload = utf8Encode('all well')
   const destination = `dtn://${bob.id}/box` as const
   await alice.bundles?.node.send({ destination, payload, lifetimeMs: 60_000 })

@@ -107,7 +107,8 @@ describe('BitChat', { concurrency: true }, () => {
     await using laptop = await radioAgent('laptop', [radio])
     await using phone = await radioAgent('phone', [radio], { mailbox: { prefer: 'energy' } })
     hub.handle('data', () => {})
-    for (const one of [laptop, phone]) await one.join(await hub.invite())
+    for (const one of [laptop, phone])
+      await one.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
     await eventually(
       () => heardOf(laptop, hub)?.isAdmitted && phone.mail.explain(hub.id).path === 'bundle',
       onAir,

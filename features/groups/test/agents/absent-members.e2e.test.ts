@@ -35,7 +35,7 @@ async function team(t: TestContext) {
   const [ann, bob, dia] = [await start('ann'), await start('bob'), await start('dia')]
   const anns = await ann.groups.create('team', { suite: 1 })
   const admit = async (guest: NodeAgent): Promise<Group> => {
-    await guest.join(await ann.invite())
+    await guest.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
     await anns.invite(guest.id)
     await eventually(async () => (await guest.groups.invitations()).length > 0)
     return await guest.groups.join('team')
@@ -58,7 +58,7 @@ test('members that have never met hear each other, also after a change of keys',
 
 test('what a blocked member sends is refused, whichever member brings it', async (t) => {
   const { bob, dia, anns, bobs, dias } = await team(t)
-  await dia.join(await bob.invite())
+  await dia.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await dia.trust.remove(bob.id)
   const [atAnn, atDia] = [listen(anns), listen(dias)]
   await say(bobs, 'unwanted')
@@ -70,7 +70,7 @@ test('what a blocked member sends is refused, whichever member brings it', async
 
 test('an agent that was shut out while it was off learns of it from its first session', async (t) => {
   const { start, ann, bob, dia, bobs } = await team(t)
-  await dia.join(await bob.invite())
+  await dia.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await dia.close()
   await ann.trust.remove(dia.id)
   await ann.features.forgetPeer(dia.id)

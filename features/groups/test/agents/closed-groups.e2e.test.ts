@@ -42,7 +42,7 @@ test('frames that arrive while an agent closes are no failures, and come again',
   const options = { home: folder.path, logger: { ...silentLogger, log } }
   await using ann = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'], logger: silentLogger })
   const bob = await createAgent(options)
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   const group = await ann.groups.create('team')
   await group.invite(bob.id)
   await eventually(() => bob.groups.join('team').catch(() => undefined))

@@ -18,7 +18,8 @@ async function swarm(names: readonly string[]): Promise<NodeAgent[]> {
   const agents: NodeAgent[] = []
   for (const name of names) {
     const agent = await createAgent({ name, listen: [`/memory/changed-at-once-${name}`] })
-    for (const other of agents) await agent.join(await other.issueJoinToken())
+    for (const other of agents)
+      await agent.join(await other.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents

@@ -27,7 +27,7 @@ test('an admin removes a removed peer, a restore names the group, and the end le
     await guest.groups.join('team')
   }
   for (const guest of [bob, cem]) {
-    await guest.join(await ann.invite())
+    await guest.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
     await enter(guest)
   }
   const has = (id: string) => team.members.some(({ agent }) => agent === id)

@@ -20,7 +20,8 @@ async function swarm(homes: readonly (string | undefined)[]): Promise<NodeAgent[
       listen: [`/memory/groups-${doors}`],
       ...(home === undefined ? {} : { home }),
     })
-    for (const other of agents) await agent.join(await other.issueJoinToken())
+    for (const other of agents)
+      await agent.join(await other.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents

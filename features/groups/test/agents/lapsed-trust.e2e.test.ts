@@ -19,7 +19,7 @@ test('a message that is opened while nothing vouches for its sender arrives late
   const startBob = () => createAgent({ name: 'bob', home: home.path, listen: [] })
   {
     await using bob = await startBob()
-    await bob.join(await ann.invite())
+    await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
     await team.invite(bob.id)
     await eventually(async () => (await bob.groups.invitations()).length > 0)
     await bob.groups.join('team')
@@ -39,6 +39,6 @@ test('a message that is opened while nothing vouches for its sender arrives late
   // Nothing shows that a frame was put off.
   await sleep(2000)
   assert.deepEqual(group.gaps, [])
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.deepEqual([...((await group.messages().next()).value?.payload ?? [])], [7])
 })

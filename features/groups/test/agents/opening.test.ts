@@ -26,7 +26,7 @@ test('an invitation waits while the file of the groups cannot be opened', async 
   const home = newHome(t)
   await using ann = await createAgent({ listen: ['/memory/groups-opening'] })
   await using bob = await createAgent({ home })
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   mkdirSync(join(home, 'groups.sqlite'))
   await (await ann.groups.create('team')).invite(bob.id)
   await eventually(async () => (await bob.features.health()).some((one) => one.about === 'groups'))

@@ -42,8 +42,9 @@ test('a restored agent comes back into its group when a member asks it in', {
   const lost = await start('lost')
   const bob = await createAgent({ name: 'bob', listen: ['/memory/restored-bob'] })
   const carol = await createAgent({ name: 'carol' })
-  for (const agent of [bob, carol]) await agent.join(await lost.issueJoinToken())
-  await carol.join(await bob.issueJoinToken())
+  for (const agent of [bob, carol])
+    await agent.join(await lost.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await carol.join(await bob.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const team = await lost.group.create('team', { invites: 'admins' })
   const [bobs, carols] = [await enter(team, bob), await enter(team, carol)]
   await eventually(() => bobs.members.length === 3)

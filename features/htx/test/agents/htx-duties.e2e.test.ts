@@ -28,7 +28,7 @@ test(
     const home = folderOf(t)
     await using site = await createAgent({ name: 'site', listen })
     const before = await createAgent({ home })
-    await before.join(await site.invite())
+    await before.join(await site.invite({ roles: ['member'] }), { roles: ['member'] })
     await site.network.htx.rotate({ graceMs: 0 })
     await before.close()
     await using after = await createAgent({ home })
@@ -68,7 +68,7 @@ test('one process has the keys; a removal revokes one, and an end all', slow, as
   {
     await using site = await createAgent({ home, listen })
     await using bob = await createAgent({ name: 'bob' })
-    await bob.join(await site.invite())
+    await bob.join(await site.invite({ roles: ['member'] }), { roles: ['member'] })
     for (const name of ['bob', 'eva']) await site.network.htx.issue(name)
     await using second = await createAgentForTask({ home })
     await assert.rejects(second.network.htx.revoke('eva'), { code: 'NODE_FEATURE' })

@@ -101,7 +101,7 @@ test('an agent with a ticket talks to the agent behind the site', { skip }, asyn
   verifies('R214', 'R227')
   alice.handle('echo', ({ payload }) => payload)
   const notification = alice.messages('data').next()
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.equal(bob.peers()[0]?.transport, 'htx')
   const payload = new Uint8Array(300_000).fill(5)
   const answer = await bob.request(alice.id, 'echo', payload)
@@ -112,7 +112,7 @@ test('an agent with a ticket talks to the agent behind the site', { skip }, asyn
 })
 
 test('bundles, vaults and groups travel through the site too', { skip }, async () => {
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const payload = new TextEncoder().encode('all well')
   await bob.bundles?.node.send({
     destination: `dtn://${alice.id}/box`,

@@ -37,7 +37,8 @@ async function sceneOf(count: number): Promise<Scene> {
   const coordinators: NodeAgent[] = []
   for (let i = 0; i < count; i += 1) {
     const agent = await newAgent(`chief-${i}`, ['/ip4/127.0.0.1/tcp/0'])
-    for (const other of coordinators) await agent.join(await other.invite())
+    for (const other of coordinators)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     coordinators.push(agent)
   }
   return {

@@ -20,7 +20,7 @@ test(
     await using beacon = await radioAgent('beacon', [radio])
     await using ann = await radioAgent('ann', [radio])
     await using ben = await radioAgent('ben', [radio])
-    await beacon.join(await hub.invite())
+    await beacon.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
     for (const phone of [ann, ben]) await Promise.all([trust(beacon, phone), trust(phone, beacon)])
     const sessionId = 'radio'
     const phone = { sessionId, coordinator: beacon.id }

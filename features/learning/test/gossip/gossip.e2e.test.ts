@@ -15,7 +15,7 @@ test('a model of 18 MB travels, and an agent that has restarted from its home go
   await using group = await startMembers(1, address)
   const steady = group.agents[0]!
   await using before = await createAgent({ name: 'restarted', home, listen: [address] })
-  await before.join(await steady.invite())
+  await before.join(await steady.invite({ roles: ['member'] }), { roles: ['member'] })
   const weights = new Float32Array(4_500_000).map((_, at) => at % 1_001)
   const terms = { ...patient, members: [steady.id, before.id], liars: 0, rounds: 2, weights }
   const adding =

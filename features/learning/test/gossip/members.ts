@@ -21,7 +21,8 @@ export async function startMembers(count: number, address?: string): Promise<Mem
   for (let at = 0; at < count; at += 1) {
     const listen = [address ?? `/memory/${randomUUID()}`]
     const agent = stack.use(await createAgent({ name: `member-${at}`, listen }))
-    for (const other of agents) await agent.join(await other.invite())
+    for (const other of agents)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   const members = agents.map(({ id }) => id)

@@ -32,7 +32,8 @@ function startServer(): Promise<NodeAgent> {
 
 async function startOwner(...servers: NodeAgent[]): Promise<NodeAgent> {
   const owner = await createAgent({ name: 'owner' })
-  for (const server of servers) await owner.join(await server.invite())
+  for (const server of servers)
+    await owner.join(await server.invite({ roles: ['member'] }), { roles: ['member'] })
   return owner
 }
 

@@ -35,7 +35,7 @@ export async function withCast<Value>(
     const chief = await start('chief')
     for (let at = 0; at < count; at += 1) {
       const { agent } = await start(`worker-${at}`)
-      await agent.join(await chief.agent.invite())
+      await agent.join(await chief.agent.invite({ roles: ['member'] }), { roles: ['member'] })
     }
     return await story({ chief, workers: parties.slice(1), restart: () => start('chief') })
   }

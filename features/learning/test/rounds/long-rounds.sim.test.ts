@@ -50,7 +50,8 @@ async function play(story: (stage: Stage) => Promise<void>): Promise<void> {
     const listen = listens ? [`/memory/${name}.1`] : []
     const agent = await createAgent({ ...ports, name, listen, logger: silentLogger, pool })
     agents.push(agent)
-    for (const other of joins) await agent.join(await other.invite())
+    for (const other of joins)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     return agent
   }
   const { signal } = over

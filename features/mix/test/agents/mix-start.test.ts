@@ -26,7 +26,7 @@ test('strict mail that is sent before the mixes have opened waits for them', asy
       mesh: { isOn: true },
       mix: { mode: 'strict' },
       peers: eva.addresses,
-      trust: [...agents.values()].map(({ id }) => ({ agent: id })),
+      trust: [...agents.values()].map(({ id }) => ({ agent: id, roles: ['member'] })),
       prepare: (early) => {
         assert.equal(early.network.mix, undefined)
         sent = early.mail.send(eva.id, 'data', Uint8Array.of(1))
@@ -46,6 +46,6 @@ test('strict mail that is sent before the mixes have opened waits for them', asy
 test('strict mail does not go directly from an agent without a mesh', async () => {
   await using eva = await createAgent({ listen: ['/memory/strict-without-mesh'] })
   await using fay = await createAgent({ mix: { mode: 'strict' } })
-  await fay.join(await eva.invite())
+  await fay.join(await eva.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.match(fay.mail.explain(eva.id).reason, /waits for the path mix/)
 })

@@ -11,7 +11,7 @@ test('a member erases what a checkpoint names within minutes, without being aske
   const story = async () => {
     await using alice = await start('alice', ['/memory/alice.1'])
     await using bob = await start('bob', [])
-    await bob.join(await alice.invite())
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
     const vault = await alice.vault.open('notes')
     await vault.permit(bob.id, [{ may: ['read'] }])
     const copy = await bob.vault.join('notes', { from: alice.id })

@@ -12,7 +12,7 @@ test('a member that cannot be called stays within reach of changes through quiet
     const { clock } = simulation.host('alice').ports
     await using alice = await start('alice', ['/memory/alice.1'])
     await using bob = await start('bob', [])
-    await bob.join(await alice.invite())
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
     const vault = await alice.vault.open('notes')
     await vault.permit(bob.id, [{ may: ['read'] }])
     const copy = await bob.vault.join('notes', { from: alice.id })

@@ -37,7 +37,7 @@ export class VaultHomes implements AsyncDisposable {
   async peer(name: string): Promise<NodeAgent> {
     const peer = await createAgent({ name, listen: [`/memory/${randomUUID()}`] })
     this.#peers.push(peer)
-    await peer.join(await this.alice.invite())
+    await peer.join(await this.alice.invite({ roles: ['member'] }), { roles: ['member'] })
     await eventually(() => this.alice.peers().some(({ agent }) => agent === peer.id))
     return peer
   }

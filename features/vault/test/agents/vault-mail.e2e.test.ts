@@ -45,7 +45,8 @@ describe('a vault without a session', { concurrency: true }, () => {
     const [annId, bobId] = await (async () => {
       await using ann = await start('ann', [])
       await using bob = await start('bob', [])
-      for (const one of [ann, bob]) await one.join(await relay.invite())
+      for (const one of [ann, bob])
+        await one.join(await relay.invite({ roles: ['member'] }), { roles: ['member'] })
       await Promise.all([trust(ann, bob), trust(bob, ann)])
       return [ann.id, bob.id] as const
     })()
@@ -92,7 +93,8 @@ describe('a vault without a session', { concurrency: true }, () => {
     await using courier = await createAgent({ ...options, listen: somewhere() })
     await using ann = await createAgent(options)
     await using bob = await createAgent(options)
-    for (const one of [ann, bob]) await one.join(await courier.invite())
+    for (const one of [ann, bob])
+      await one.join(await courier.invite({ roles: ['member'] }), { roles: ['member'] })
     await Promise.all([trust(ann, bob), trust(bob, ann)])
     ann.relay?.records.learn(bob.record())
     bob.relay?.records.learn(ann.record())

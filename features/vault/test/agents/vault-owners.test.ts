@@ -107,8 +107,8 @@ test('dropped work is in the log and in the health report until it is recovered'
   const first = await (await homes.start()).vault.open('plan')
   const home = join(homes.home, 'cem')
   const [bob, cem] = [await homes.peer('bob'), await createAgent({ name: 'cem', home })]
-  await cem.join(await homes.alice.invite())
-  await cem.join(await bob.invite())
+  await cem.join(await homes.alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await cem.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   for (const { id } of [bob, cem]) await first.permit(id, write)
   const [bobs] = await Promise.all([bob, cem].map(({ vault }) => vault.join('plan')))
   assert.ok(bobs)

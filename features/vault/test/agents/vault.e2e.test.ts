@@ -24,7 +24,7 @@ const agentOf = (name: string) => agents.get(name) as NodeAgent
 before(async () => {
   folder = await mkdtemp(join(tmpdir(), 'myelin-vault-'))
   const [alice, bob] = [await start('alice'), await start('bob')]
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
 })
 
 after(async () => {
@@ -61,7 +61,7 @@ test('changes that were made apart are merged when the agents meet again', async
 test('an agent without a copy gets the entries that it may ask for, each with its proof', async () => {
   const alice = agentOf('alice')
   const carol = await start('carol')
-  await carol.join(await alice.invite())
+  await carol.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const board = await alice.vault.open('board')
   await board.set('health/pulse', 60)
   await board.add('health/pulse')

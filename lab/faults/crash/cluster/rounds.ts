@@ -84,8 +84,8 @@ export async function found(
   await Promise.all(members.map((member) => member.start()))
   for (const [i, member] of members.entries())
     for (const other of members.slice(0, i)) {
-      const invited = await other.control?.call('invite', {})
-      await member.control?.call('join', { token: invited?.token ?? '' })
+      const invited = await other.control?.call('invite', { roles: ['member'] })
+      await member.control?.call('join', { token: invited?.token ?? '', roles: ['member'] })
     }
   const all = members.map(({ name }) => name)
   await Promise.all(

@@ -46,8 +46,8 @@ const agent = await createAgent({
   // A relay keeps the mail of those that it trusts.
   trust: [relay, ...agents]
     .filter((one) => one !== self)
-    .map((one) => ({ agent: one.agent, name: one.name })),
-  certificates: { admission: 'require', revocation: 'hard' },
+    .map((one) => ({ agent: one.agent, name: one.name, roles: ['member'] })),
+  certificates: { admission: 'require', revocation: 'hard', roles: ['member'] },
   audit: { mode: 'required' },
   mesh: { isOn: true },
   discovery: { use: ['static', 'gossip'] },

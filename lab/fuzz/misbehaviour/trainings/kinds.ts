@@ -230,7 +230,8 @@ async function session({ chief, workers, start, choices, falsify }: Cast): Promi
 
 async function gossip({ chief, workers, start }: Cast): Promise<void> {
   for (const [at, { agent }] of workers.entries())
-    for (const other of workers.slice(at + 1)) await agent.join(await other.agent.invite())
+    for (const other of workers.slice(at + 1))
+      await agent.join(await other.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const members = [chief, ...workers].map(({ agent }) => agent.id)
   const terms = { members, liars: 1, rounds, weights: new Float32Array(64), train: step }
   const train = ({ agent, clock, signal }: Party) =>

@@ -46,7 +46,10 @@ export async function trainWithLiar(kind: TrainingKind, parts: TrainingParts): P
         listen,
         response: { isWatching: false },
       })
-      if (parties[0] !== undefined) await agent.join(await parties[0].agent.invite())
+      if (parties[0] !== undefined)
+        await agent.join(await parties[0].agent.invite({ roles: ['member'] }), {
+          roles: ['member'],
+        })
       parties.push({ agent, clock: ports.clock, random: ports.random, logger, signal: stop.signal })
       twister.ids.push(agent.id)
       twister.words.push(name)

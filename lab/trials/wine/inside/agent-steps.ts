@@ -49,8 +49,8 @@ export const agentSteps: Readonly<Record<string, Step>> = {
     async run() {
       await up(ann)
       assert.match(await ann.fail('up'), /running already/)
-      const token = /myelin-join-\S+/.exec(await ann.run('invite'))?.[0]
-      await finish(bob.start('join', '-'), `${token}\r\n`)
+      const token = /myelin-join-\S+/.exec(await ann.run('invite', '--role', 'member'))?.[0]
+      await finish(bob.start('join', '-', '--role', 'member'), `${token}\r\n`)
       await up(bob)
     },
   },

@@ -28,9 +28,14 @@ test('the builder makes agents that send messages, answer and read a stream', as
     .maxConnections(1000)
     .build()
   await using other = await new NeuralCommBuilder().encryption(Encryption.Aes256Gcm).build()
-  await assert.rejects(other.agent.join(await comm.agent.issueJoinToken()), /suite/i)
+  await assert.rejects(
+    other.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    /suite/i,
+  )
   await using worker = await new NeuralCommBuilder().encryption().build()
-  await worker.agent.join(await comm.agent.issueJoinToken())
+  await worker.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), {
+    roles: ['member'],
+  })
   assert.match(worker.agent.peers()[0]?.security ?? '', /chacha20-poly1305/)
 
   const seen: string[] = []
@@ -95,7 +100,9 @@ test('every transport by its name carries messages', async () => {
     await using comm = await new NeuralCommBuilder().transport(address).build()
     comm.agent.handle(MessageType.Data, ({ payload }) => payload)
     await using other = await new NeuralCommBuilder().transport(Transport.Ipc).build()
-    await other.agent.join(await comm.agent.issueJoinToken())
+    await other.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), {
+      roles: ['member'],
+    })
     const answer = await other.sendMessage(comm.agent.id, MessageType.Data, bytes(address))
     assert.equal(text(answer.payload), address)
   }
@@ -118,7 +125,7 @@ test('one call takes a session, mail while the peer is away, and a session again
   let twin = await open()
   await using agent = await createAgent()
   const fabric = new AgentFabric(agent)
-  await agent.join(await twin.agent.issueJoinToken())
+  await agent.join(await twin.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const say = (word: string) => {
     const message = {
       messageType: 'twin.message',

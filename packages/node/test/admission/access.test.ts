@@ -23,7 +23,7 @@ async function couple(
   server.handle('echo', ({ payload }) => payload)
   server.handle('neural-update', () => undefined)
   const client = await createAgent({ name: 'client' })
-  await client.join(await server.issueJoinToken({ roles }))
+  await client.join(await server.issueJoinToken({ roles }), { roles: ['member'] })
   const end = () => Promise.all([server.close(), client.close()])
   return { server, client, end }
 }
@@ -251,7 +251,7 @@ test('a peer that is blocked in the middle of its messages is gone at once, and 
   const response = { blockedPercentMax: 100, unblockedMin: 0 }
   const { server, client, end } = await couple({ response }, ['observer'])
   const other = await createAgent()
-  await other.join(await server.issueJoinToken())
+  await other.join(await server.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const gone = new Promise<void>((resolve) => {
     client.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
   })
@@ -286,7 +286,8 @@ test('nobody connects from a denied network, and sessions from one that becomes 
   const closed = await createAgent({ listen, access: { deny: ['127.0.0.0/8'] } })
   const open = await createAgent({ listen })
   const client = await createAgent()
-  const joins = async (agent: NodeAgent) => client.join(await agent.issueJoinToken())
+  const joins = async (agent: NodeAgent) =>
+    client.join(await agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await assert.rejects(joins(closed))
   assert.equal(closed.securityLog.counts['address-denied'], 1)
   assert.equal(closed.securityLog.counts['handshake-refused'], undefined, 'before any handshake')
@@ -313,7 +314,9 @@ test('a policy engine has the last word on sessions, and is asked for no message
   for (let i = 0; i < 3; i += 1) await client.request(server.id, 'echo', bytes('x'))
   assert.deepEqual(asked, ['member'])
   const observer = await createAgent()
-  const joined = observer.join(await server.issueJoinToken({ roles: ['observer'] }))
+  const joined = observer.join(await server.issueJoinToken({ roles: ['observer'] }), {
+    roles: ['member'],
+  })
   await assert.rejects(joined, { code: 'SESSION_NOT_TRUSTED' })
   await observer.close()
   await end()
@@ -325,7 +328,10 @@ test('Cedar policies of the configuration are read at the start, or the agent do
   await writeFile(cedarFile, 'forbid (principal, action, resource);')
   const closed = await createAgent({ listen: ['/memory/cedar'], access: { cedarFile } })
   const client = await createAgent()
-  await assert.rejects(client.join(await closed.issueJoinToken()), { code: 'SESSION_NOT_TRUSTED' })
+  await assert.rejects(
+    client.join(await closed.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    { code: 'SESSION_NOT_TRUSTED' },
+  )
   await Promise.all([closed.close(), client.close()])
   await writeFile(cedarFile, 'forbid')
   await assert.rejects(createAgent({ access: { cedarFile } }), { code: 'GUARD_POLICY' })

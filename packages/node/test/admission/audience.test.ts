@@ -26,7 +26,7 @@ async function pair(t: TestContext, peer: RoleRules, options: CreateAgentOptions
   const ann = await createAgent({ ...options, name: 'ann', policy, listen })
   const ben = await createAgent({ ...options, name: 'ben' })
   t.after(() => Promise.all([ann, ben].map((agent) => agent.close({ drainMs: 0 }))))
-  await ben.join(await ann.invite({ roles: ['peer'] }))
+  await ben.join(await ann.invite({ roles: ['peer'] }), { roles: ['member'] })
   await eventually(() => ann.peers().length === 1)
   return { ann, ben }
 }
@@ -115,7 +115,8 @@ test('agents that were introduced lose a role when their introducer does', slow,
   )
   t.after(() => Promise.all(agents.map((agent) => agent.close({ drainMs: 0 }))))
   const [host, ann, ben] = agents as [NodeAgent, NodeAgent, NodeAgent]
-  for (const agent of [ann, ben]) await agent.join(await host.invite({ isSwarm: true }))
+  for (const agent of [ann, ben])
+    await agent.join(await host.invite({ isSwarm: true, roles: ['member'] }), { roles: ['member'] })
   await eventually(() => ann.trust.get(ben.id) !== undefined)
   const verdict = () => ann.security.access.judge.gateOf(ben.id)?.incoming('data', 1)
   assert.equal(verdict(), 'allowed')

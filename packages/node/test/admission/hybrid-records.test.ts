@@ -39,7 +39,7 @@ test('mail is not encrypted to the key in a newer record without the second sign
   const store = await homeOfAlice()
   await using alice = await createAgent({ store, listen, keys: { hybridRecords: true } })
   await using bob = await createAgent()
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const { records } = bob.relay ?? assert.fail()
   const nowMs = Date.now()
   const fields = { sequence: 2 * nowMs, nowMs, staticKey: keys.staticKey.publicKey }

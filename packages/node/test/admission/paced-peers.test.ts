@@ -24,7 +24,7 @@ async function pair(t: TestContext, options: CreateAgentOptions, ofPeer: CreateA
   const got: unknown[] = []
   host.handle('json', ({ payload }) => void got.push(payload))
   host.handle('data', ({ payload }) => void got.push(payload.length))
-  await peer.join(await host.invite())
+  await peer.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
   await peer.sessions.ping(host.id)
   /** Lets everything that is under way arrive, and then the time pass. */
   const pass = async (ms: number) => {

@@ -58,8 +58,14 @@ test('after the first session no impostor gets in or is called, also after a res
     await using bob = await start()
     await using impostor = await asAlice(own, bob)
     assert.deepEqual(await meet(impostor, bob), [refused, refused])
-    assert.equal(await codeOf(impostor.join(await bob.invite())), refused)
-    assert.equal(await codeOf(bob.join(await impostor.invite())), refused)
+    assert.equal(
+      await codeOf(impostor.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })),
+      refused,
+    )
+    assert.equal(
+      await codeOf(bob.join(await impostor.invite({ roles: ['member'] }), { roles: ['member'] })),
+      refused,
+    )
     const { lines } = await bob.health()
     assert.equal(lines.find(({ check }) => check === 'refusals')?.state, 'warning')
   }

@@ -23,7 +23,7 @@ test('what is sent to an id reaches that agent, whoever else calls itself by the
     agent.handle<Uint8Array>('data', ({ payload }) => {
       heard.push(`${agent === bob ? 'bob' : 'mallory'}: ${utf8Decode(payload)}`)
     })
-    await agent.join(await alice.issueJoinToken())
+    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   }
   await using control = localControl({ agent: alice, clock: systemClock })
   const payload = base64urlEncode(utf8Encode('for bob'))
@@ -35,7 +35,8 @@ test('a name that two agents claim is asked back, and the one that we gave wins'
   await using alice = await createAgent({ name: 'alice', listen: ['/memory/names-twins'] })
   await using first = await createAgent({ name: 'bob' })
   await using second = await createAgent({ name: 'bob' })
-  for (const agent of [first, second]) await agent.join(await alice.issueJoinToken())
+  for (const agent of [first, second])
+    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await eventually(() => alice.peers().length >= 2)
   await using control = localControl({ agent: alice, clock: systemClock })
   const question = { code: 'NODE_PEER', message: /2 trusted agents are called "bob"/ }

@@ -28,7 +28,8 @@ async function connect(ann: NodeAgent, bob: NodeAgent) {
   await bob.connect(ann.addresses[0] as string)
 }
 
-const join = async (ann: NodeAgent, bob: NodeAgent) => void (await bob.join(await ann.invite()))
+const join = async (ann: NodeAgent, bob: NodeAgent) =>
+  void (await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] }))
 const once = { delivered: 1, failed: [] }
 
 test('after join, the inviter lists the new agent and calls it by name', () =>

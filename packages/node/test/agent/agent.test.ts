@@ -18,7 +18,7 @@ async function couple(
   doors += 1
   const alice = await createAgent({ name: 'alice', listen: [`/memory/door-${doors}`], ...options })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob }
 }
 
@@ -164,8 +164,9 @@ test('a broadcast reaches every connected peer that may receive it, and says who
   const alice = await createAgent({ name: 'alice', listen: ['/memory/broadcast'] })
   const members = await Promise.all(['b', 'c', 'd'].map((name) => createAgent({ name })))
   const observer = await createAgent({ name: 'observer' })
-  for (const member of members) await member.join(await alice.issueJoinToken())
-  await observer.join(await alice.issueJoinToken({ roles: ['observer'] }))
+  for (const member of members)
+    await member.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await observer.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['member'] })
   await eventually(() => alice.peers().length >= 4)
   const heard = members.map((member) => member.messages('data').next())
   const { delivered, failed } = await alice.broadcast('data', bytes('all'))
@@ -182,7 +183,7 @@ test('a role limits what its holder may send, whatever it tries', async () => {
   verifies('R071', 'R072')
   const alice = await createAgent({ name: 'alice', listen: ['/memory/roles'] })
   const watcher = await createAgent({ name: 'watcher' })
-  await watcher.join(await alice.issueJoinToken({ roles: ['observer'] }))
+  await watcher.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['member'] })
   alice.handle('echo', ({ payload }) => payload)
   alice.handle('data', ({ payload }) => payload)
   assert.equal(text((await watcher.request(alice.id, 'echo', bytes('ok'))).payload), 'ok')
@@ -231,7 +232,7 @@ test('who is trusted no more, or in other roles, has no session left', async () 
   verifies('R067')
   const alice = await createAgent({ name: 'alice', listen: ['/memory/fallen'] })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const lost = () =>
     new Promise<void>((resolve) => {
       const watching = bob.watchPeers((event) => {
@@ -324,8 +325,11 @@ test('too many sessions are refused as busy, and those that exist go on', async 
   })
   const [bob, carol] = [await createAgent({ name: 'bob' }), await createAgent({ name: 'carol' })]
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken())
-  await assert.rejects(carol.join(await alice.issueJoinToken()), { code: 'SESSION_BUSY' })
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await assert.rejects(
+    carol.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    { code: 'SESSION_BUSY' },
+  )
   assert.equal(text((await bob.request(alice.id, 'echo', bytes('me'))).payload), 'me')
   await Promise.all([alice, bob, carol].map((agent) => agent.close()))
 })
@@ -336,7 +340,7 @@ test('the cipher is the one this machine does faster, unless the list is to be t
     doors += 1
     const alice = await createAgent({ listen: [`/memory/door-${doors}`] })
     const bob = await createAgent({ session: session ?? {} })
-    await bob.join(await alice.issueJoinToken())
+    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     const suite = bob.peers()[0]?.security.split(' ')[1]
     await Promise.all([alice.close(), bob.close()])
     return suite

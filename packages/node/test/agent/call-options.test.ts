@@ -11,7 +11,7 @@ async function scene(t: TestContext) {
   const ann = await createAgent({ name: 'ann', listen: [`/memory/options-${t.name.length}`] })
   const bob = await createAgent()
   t.after(() => Promise.all([ann.close(), bob.close()]))
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   const heard: unknown[] = []
   ann.handle('json', ({ payload }) => void heard.push(payload))
   ann.handle('data', ({ payload }) => void heard.push(payload))
@@ -96,7 +96,7 @@ test('a misspelt role makes no member', async () => {
 test('the setting request.timeoutMs limits the requests of a program', async (t) => {
   const { ann } = await scene(t)
   await using hasty = await createAgent({ request: { timeoutMs: 5 } })
-  await hasty.join(await ann.invite())
+  await hasty.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   ann.handle('echo', ({ signal }) => once(signal, 'abort'))
   await assert.rejects(hasty.request(ann.id, 'echo', new Uint8Array(1)), /no response within 5 ms/)
 })

@@ -35,7 +35,7 @@ async function pair(t: TestContext) {
   const peer = await createAgent({ name: 'peer' })
   t.after(() => Promise.all([peer.close(), host.close()]))
   host.handle('echo', ({ payload }) => payload)
-  await peer.join(await host.invite())
+  await peer.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
   const faults = () => lines.filter(({ kind }) => kind === 'fault-contained')
   const answers = async () =>
     assert.deepEqual((await peer.request(host.id, 'echo', Uint8Array.of(7))).payload[0], 7)

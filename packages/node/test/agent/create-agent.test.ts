@@ -12,7 +12,9 @@ test('an agent joins by token, asks and is answered', async () => {
   await using alice = await createAgent({ name: 'alice', listen: ['/memory/alice'], session })
   await using bob = await createAgent({ name: 'bob', session })
   alice.handle('echo', ({ payload }) => payload)
-  const issuer = await bob.join(await alice.issueJoinToken())
+  const issuer = await bob.join(await alice.issueJoinToken({ roles: ['member'] }), {
+    roles: ['member'],
+  })
   assert.equal(issuer, alice.id)
   const answer = await bob.request(alice.id, 'echo', bytes('hello'))
   assert.deepEqual(answer.payload, bytes('hello'))

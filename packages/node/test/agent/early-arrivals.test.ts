@@ -10,7 +10,9 @@ test('what arrives while an agent starts reaches the handlers behind createAgent
   const calls: Promise<unknown>[] = []
   // Discovery starts after the agent listens, so this one keeps it in that state.
   const start = async () => {
-    const id = await caller.join(await starting.invite())
+    const id = await caller.join(await starting.invite({ roles: ['member'] }), {
+      roles: ['member'],
+    })
     await caller.send(id, 'note', 1)
     const stream = await caller.stream(id, 'file')
     stream.finish()

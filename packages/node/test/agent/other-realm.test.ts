@@ -19,7 +19,7 @@ test('an agent takes options, handlers, payloads and stored values of another re
   )
   assert.equal(bank.configuration.limits.sessionsMax, 7000)
   await using shop = await createAgent()
-  await shop.join(await bank.invite())
+  await shop.join(await bank.invite({ roles: ['member'] }), { roles: ['member'] })
   bank.handle('data', foreign('async ({ payload }) => Uint8Array.of(payload[0] + 1)'))
   const { payload } = await shop.request(bank.id, 'data', foreign('Uint8Array.of(1)'))
   assert.deepEqual([...(payload as Uint8Array)], [2])

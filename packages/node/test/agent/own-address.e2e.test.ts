@@ -8,7 +8,7 @@ test('an agent does not call its own address for a peer, and so sees no attack',
   const listen = ['/ip4/127.0.0.1/tcp/0']
   await using ann = await createAgent({ listen })
   await using bob = await createAgent({ listen })
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await ann.disconnect(bob.id)
   ann.sessions.learn({
     agent: bob.id,

@@ -16,7 +16,7 @@ async function collectorUse(limits: CreateAgentOptions['limits']): Promise<reado
     await using ann = await createAgent({ name: 'ann', listen: ['/ip4/127.0.0.1/tcp/0'], limits })
     await using ben = await createAgent({ name: 'ben' })
     ann.handle('data', () => new Uint8Array(0))
-    await ben.join(await ann.invite())
+    await ben.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
     for (let i = 0; i < 32; i += 1) await ben.request(ann.id, 'data', new Uint8Array(2 ** 20))
     // The first check of the memory limit comes after a second, and timers fire in their order.
     if (limits.memoryBytesMax) await new Promise((resolve) => setTimeout(resolve, 1_500))`

@@ -27,7 +27,7 @@ async function pair(t: TestContext, peer: RoleRules, isOn = true) {
   ann.mesh?.serve('models', 'summarise', () => {})
   ann.mesh?.serve('salaries', 'payroll', () => {})
   ann.mesh?.subscribe('quiet', () => {}, { serves: false })
-  await ben.join(await ann.invite({ roles: ['peer'] }))
+  await ben.join(await ann.invite({ roles: ['peer'] }), { roles: ['member'] })
   if (isOn) await eventually(() => ben.mesh?.subscribes(ann.id, 'quiet'))
   return { ann, ben }
 }

@@ -100,7 +100,7 @@ test('the agent decides whose message counts for a wait of its attached worker',
   const listen = ['/ip4/127.0.0.1/tcp/0']
   await using agent = await createAgent({ home: home.path, control: true, listen, logger })
   await using guest = await createAgent({ listen: [], logger })
-  await guest.join(await agent.invite({ roles: ['coordinator'] }))
+  await guest.join(await agent.invite({ roles: ['coordinator'] }), { roles: ['member'] })
   await using program = await attachAgent({ home: home.path, logger })
   program.jobs.work('q', async ({ receive }) => (await receive('approve'))?.value)
   const job = await guest.jobs.submit('q', 0, { at: agent.id })

@@ -32,7 +32,7 @@ test('an agent puts on record whom it lets in and whom it refuses, under its own
     const listen = ['/memory/audited']
     await using alice = await createAgent({ name: 'alice', home, audit, listen })
     id = alice.id
-    await bob.join(await alice.issueJoinToken())
+    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     eve.learn({ agent: alice.id, addresses: alice.addresses, staticKey: alice.record().staticKey })
     await eve.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 1 })
     await assert.rejects(eve.connect(alice.id), { code: 'SESSION_NOT_TRUSTED' })

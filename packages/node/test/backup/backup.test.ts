@@ -45,7 +45,7 @@ test('a restored agent is who it was, and its mail is taken for what it is', asy
   const alice = await createAgent({ name: 'alice', home, listen: ['/memory/backup-alice'] })
   const bob = await createAgent({ name: 'bob', listen: ['/memory/backup-bob'] })
   const { id } = alice
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await alice.issueJoinToken()
   const send = (from: NodeAgent, to: NodeAgent, text: string, idempotencyKey?: string) =>
     from.send(to.id, 'data', bytes(text), { receipt: 'stored', idempotencyKey })

@@ -43,7 +43,7 @@ async function pair() {
     return Object.assign(own, await swarm.agent(name, { features: [feature], certificates }))
   }
   const [ann, bob] = [await start('ann'), await start('bob')]
-  await ann.agent.join(await bob.agent.invite())
+  await ann.agent.join(await bob.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const lapse = async () => {
     time.aheadMs = 7 * 86_400_000
     await ann.agent.disconnect(bob.agent.id)

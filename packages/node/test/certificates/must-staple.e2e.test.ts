@@ -104,10 +104,13 @@ test('who dials insists on the answer that a certificate promises, and the serve
   await using bob = await createAgent({ tls: { caFile } })
   {
     await using silent = await createAgent({ listen, tls })
-    await assert.rejects(bob.join(await silent.issueJoinToken()), {
-      code: 'TRANSPORT_UNTRUSTED',
-      message: /OCSP/,
-    })
+    await assert.rejects(
+      bob.join(await silent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+      {
+        code: 'TRANSPORT_UNTRUSTED',
+        message: /OCSP/,
+      },
+    )
   }
   isAnswering = true
   await using alice = await createAgent({ listen, tls })

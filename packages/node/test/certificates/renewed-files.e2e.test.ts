@@ -159,7 +159,7 @@ test('who dials believes renewed authorities, and those of before no more', asyn
   const { logger, next } = listening()
   const caFile = await write('authorities.pem', first.cert)
   await using bob = await createAgent({ tls: { caFile }, clock, logger })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const token = await bella.issueJoinToken()
   await assert.rejects(bob.join(token), { code: 'TRANSPORT_UNTRUSTED' })
   const taken = next('certificate-files-renewed')

@@ -24,7 +24,7 @@ export async function distantAgents(
   }
   const alice = await start('alice', '192.0.2.1')
   const bob = await start('bob', '192.0.2.2', '192.0.2.3')
-  await network.run(alice.join(await bob.invite()))
+  await network.run(alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] }))
   /** Resolves to the virtual time that the work has taken. */
   const timed = async (work: Promise<unknown>) => {
     const startMs = clock.monotonicMs()

@@ -19,7 +19,9 @@ test('agents talk over a slow and narrow wire, and notice when it is cut', async
   await using wire = await proxyTo(there, quality)
   await using bob = await createAgent()
   const addresses = [`/ip4/127.0.0.1/tcp/${wire.port}`]
-  await bob.join(await alice.issueJoinToken({ addresses }))
+  await bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+    roles: ['member'],
+  })
   // Timers may be a millisecond early.
   assert.ok((await bob.ping(alice.id)) >= 2 * 20 - 2)
   const payload = crypto.getRandomValues(new Uint8Array(60_000))

@@ -14,7 +14,7 @@ test('callers that find an agent busy with handshakes call again', async (t) => 
   await using hub = await createAgent({ name: 'hub', listen: ['/memory/many-callers'], clock })
   await using worker = await createAgent({ name: 'worker' })
   hub.handle('echo', ({ payload }) => payload)
-  await worker.join(await hub.invite())
+  await worker.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
   const codes: string[] = []
   using _watch = worker.sessions.watch((event) => {
     if (event.kind !== 'dial-failed') return

@@ -27,7 +27,7 @@ async function play(pool: CreateAgentOptions['pool'] & {}, story: (scene: Scene)
     const caller = await start('caller', [])
     const join = async (name: string) => {
       const other = await start(name, [`/memory/${name}.1`])
-      await caller.join(await other.invite())
+      await caller.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
       return other
     }
     await story({ caller, join, hub: await join('hub'), clock: simulation.host('hub').ports.clock })

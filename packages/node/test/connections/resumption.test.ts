@@ -24,7 +24,7 @@ async function joined(resumption = true): Promise<Two> {
   const alice = await createAgent({ name: 'alice', listen, session })
   const bob = await createAgent({ name: 'bob', session })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const again = async () => {
     await bob.disconnect(alice.id)
     const answer = await bob.request(alice.id, 'echo', bytes('hello'))

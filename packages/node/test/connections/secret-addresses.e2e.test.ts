@@ -19,7 +19,7 @@ test('a ticket key reaches no limited program, no list of machines and no health
   const hidden = { listen: ['/ip4/127.0.0.1/tcp/0/ws/htx'], htx: { site: folder } }
   await using host = await createAgent({ name: 'host', ...hidden })
   await using peer = await createAgent({ name: 'peer', ...hidden })
-  await host.join(await peer.invite())
+  await host.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
   const [own, theirs] = [host, peer].map(
     ({ addresses }) => new RegExp(/\/htx\/([\w-]{54})/.exec(addresses[0] ?? '')?.[1] as string),
   ) as [RegExp, RegExp]

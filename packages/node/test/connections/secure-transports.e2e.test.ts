@@ -29,7 +29,7 @@ test('agents talk over WebSocket without any configuration of it', async () => {
   await using bob = await createAgent()
   alice.handle('echo', ({ payload }) => payload)
   assert.match(alice.addresses.join(), /^\/ip4\/127\.0\.0\.1\/tcp\/\d+\/ws\/p2p\//)
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const large = new Uint8Array(300_000).fill(7)
   assert.deepEqual((await bob.request(alice.id, 'echo', large)).payload, large)
 })
@@ -55,11 +55,13 @@ test('agents talk over TLS and secure WebSocket, with keys from files or as PEM'
       await using alice = await createAgent({ listen: [address], tls: own ?? {} })
       await using bob = await createAgent({ tls: theirs ?? {} })
       alice.handle('echo', ({ payload }) => payload)
-      await bob.join(await alice.issueJoinToken())
+      await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
       const answer = await bob.request(alice.id, 'echo', bytes('hello'))
       assert.deepEqual(answer.payload, bytes('hello'))
       await using stranger = await createAgent()
-      await assert.rejects(stranger.join(await alice.issueJoinToken()))
+      await assert.rejects(
+        stranger.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+      )
     }
 })
 
@@ -136,7 +138,9 @@ test('who ends TLS on the way and opens it anew is found out by the session', {
       })
     })
     const addresses = middle?.addresses ?? [target]
-    return await bob.join(await alice.issueJoinToken({ addresses }))
+    return await bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+      roles: ['member'],
+    })
   }
   const [secure = '', plain = ''] = alice.addresses
   assert.equal(await join(secure), alice.id)

@@ -14,7 +14,7 @@ async function suitesBetween(caller: CreateAgentOptions, listener: CreateAgentOp
   await using alice = await createAgent({ ...listener, listen: [`/memory/suites-${pairs}`] })
   await using bob = await createAgent(caller)
   alice.handle('json', ({ payload }) => payload)
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const suites = []
   for (const text of ['full', 'resumed']) {
     assert.equal((await bob.request(alice.id, 'json', text)).payload, text)

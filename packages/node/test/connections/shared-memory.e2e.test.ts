@@ -26,7 +26,7 @@ async function pairOf(session: { readonly sharedMemory?: boolean }) {
   const listen = ['/ip4/127.0.0.1/tcp/0']
   const alice = opened.use(await createAgent({ name: 'alice', listen, session, logger }))
   const bob = opened.use(await createAgent({ name: 'bob', session, logger }))
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const arrivals = alice.messages<Uint8Array>('data')
   const numbered = (number: number) => Buffer.concat([Buffer.of(number), payload])
   const send = async () => {

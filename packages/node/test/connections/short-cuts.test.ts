@@ -75,7 +75,7 @@ test('messages keep their order if a session is replaced while it still takes ov
   await using ann = await createAgent({ transports: [stalling] })
   const received: unknown[] = []
   bob.handle('json', ({ payload }) => void received.push(payload))
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const moveTo = (at: number) => Reflect.get(ann, 'fabric').move(bob.id, [listen[at]])
   await moveTo(0)
   await ann.request(bob.id, 'json', 0)

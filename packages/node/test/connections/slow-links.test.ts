@@ -297,7 +297,9 @@ test('a wrong clock is reported after one handshake, also beside a dead address'
   const cem = await createAgent({ transports: [{ ...transport, dial }], clock: ahead })
   t.after(() => network.run(cem.close()))
   const before = network.connections
-  const joining = network.run(cem.join(await bob.invite()))
+  const joining = network.run(
+    cem.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] }),
+  )
   await assert.rejects(joining, { code: 'SESSION_TIMESTAMP' })
   assert.equal(network.connections - before, 1)
 })
@@ -328,7 +330,7 @@ test('callers let the accept queue of a slow peer drain', { tags: ['slow'] }, as
   const workers: NodeAgent[] = []
   for (let at = 0; at < 30; at += 1) {
     const worker = await start({ transports: [network.transportOf(`192.0.2.${at + 2}`)] })
-    await network.run(worker.join(await hub.invite()))
+    await network.run(worker.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] }))
     await network.run(worker.disconnect(hub.id))
     workers.push(worker)
   }

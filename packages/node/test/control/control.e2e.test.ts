@@ -52,7 +52,7 @@ async function scene(): Promise<Scene> {
 
 /** Bob joins; with the pong, the session is open on alice's side too. */
 async function meet(alice: NodeAgent, bob: NodeAgent): Promise<void> {
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await bob.ping(alice.id)
 }
 

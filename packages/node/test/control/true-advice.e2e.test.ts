@@ -18,7 +18,8 @@ async function openAgents(t: TestContext, count: number) {
   const agents: NodeAgent[] = []
   while (agents.length < count) {
     const agent = await openAgent(t, { name: `agent-${agents.length}` })
-    for (const other of agents) await agent.join(await other.invite())
+    for (const other of agents)
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents as [NodeAgent, NodeAgent, NodeAgent, NodeAgent, NodeAgent]

@@ -67,7 +67,7 @@ function start({
 /** A new agent that has joined the daemon and is connected. */
 async function joined({ agent }: Daemon, name = 'bob'): Promise<NodeAgent> {
   const created = await createAgent({ name, ...callerTls })
-  await created.join(await agent.issueJoinToken())
+  await created.join(await agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await created.ping(agent.id)
   return created
 }
@@ -223,7 +223,7 @@ test('a session that ends is opened again, when the peer is back', async () => {
   const first = await start({ home: aliceHome, listen })
   const home = join(root, 'bob-back')
   await using before = await createAgent({ name: 'bob', ...callerTls, home })
-  await before.join(await first.agent.issueJoinToken())
+  await before.join(await first.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   await before.close()
   // Joined once, found again: no address stands in the configuration.
   const { events, logger } = recorder()

@@ -40,7 +40,7 @@ test('a direct peer has its round trip, version and roles, and the traffic of al
   const { view, cell, rows, act } = await machinesOf(ann)
   assert.equal(await view.isUsed(), false)
   const bob = await boot(t, 'bob', { listen: loopback })
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   bob.handle('data', () => new Uint8Array(1))
   await ann.request(bob.id, 'data', systemRandom.fill(new Uint8Array(60_000)))
   const [state, path, trip = '', , version, roles, expiry] = (await rows()).bob ?? []
@@ -213,7 +213,7 @@ test('ended programs are listed apart and can be forgotten, and a stopped machin
   ]
   await boot(t, 'a-program', member)
   const guest = await boot(t, 'guest')
-  await guest.join(await hub.invite())
+  await guest.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
   await eventually(() => hub.peers().length === 4 && hub.mesh?.members().length === 3)
   await Promise.all([...stopping, guest].map((one) => one.close()))
   const { page, view } = await machinesOf(hub)

@@ -9,7 +9,7 @@ test('an agent shows how far the long work of others is, until it is old news', 
   await using server = await createAgent({ name: 'server' })
   let nowMs = 0
   using board = new ProgressBoard(laptop.topics, () => nowMs)
-  await server.join(await laptop.invite())
+  await server.join(await laptop.invite({ roles: ['member'] }), { roles: ['member'] })
   // The topics of a peer have arrived when it answers.
   await server.sessions.ping(laptop.id)
   for (const progress of [0.25, 0.5])

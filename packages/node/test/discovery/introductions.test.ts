@@ -20,7 +20,9 @@ async function swarmOf(t: { after(end: () => Promise<void>): void }, ...names: s
     const agent = await createAgent({ name, listen })
     t.after(() => agent.close())
     agent.handle('echo', ({ payload }) => payload)
-    await agent.join(await alice.issueJoinToken({ isSwarm: true }))
+    await agent.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+      roles: ['member'],
+    })
     others.push(agent)
   }
   return [alice, ...others] as const
@@ -55,10 +57,12 @@ test('a token for one agent alone introduces nobody', bounded, async (t) => {
   const [alice, bob] = await swarmOf(t, 'bob')
   assert.ok(bob)
   await using guest = await createAgent({ name: 'guest', listen })
-  await guest.join(await alice.issueJoinToken())
+  await guest.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   // What comes after it has been introduced says that the guest has not.
   await using carol = await createAgent({ name: 'carol', listen })
-  await carol.join(await alice.issueJoinToken({ isSwarm: true }))
+  await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+    roles: ['member'],
+  })
   await bob.discovery.whenPeer('carol')
   assert.equal(bob.trust.get(guest.id), undefined)
   assert.deepEqual(
@@ -92,9 +96,13 @@ test('an agent that was removed here stays out, whoever introduces it', bounded,
   assert.ok(bob)
   await using carol = await createAgent({ name: 'carol', listen })
   await bob.trust.remove(carol.id)
-  await carol.join(await alice.issueJoinToken({ isSwarm: true }))
+  await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+    roles: ['member'],
+  })
   await using dora = await createAgent({ name: 'dora', listen })
-  await dora.join(await alice.issueJoinToken({ isSwarm: true }))
+  await dora.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+    roles: ['member'],
+  })
   await bob.discovery.whenPeer('dora')
   assert.equal(bob.trust.get(carol.id), undefined)
 })
@@ -126,9 +134,11 @@ test(
     await using bob = await createAgent({ name: 'bob', listen })
     await using carol = await createAgent({ name: 'carol', listen })
     // For itself alone: bob agreed to meet nobody else.
-    await bob.join(await mallory.issueJoinToken())
+    await bob.join(await mallory.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     await mallory.trust.add({ ...entryOf(mallory, bob), swarm: 'member' })
-    await carol.join(await mallory.issueJoinToken({ isSwarm: true }))
+    await carol.join(await mallory.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+      roles: ['member'],
+    })
     for (let i = 0; i < 3; i += 1) await mallory.ping(bob.id)
     assert.equal(bob.trust.get(carol.id), undefined)
   },
@@ -151,8 +161,12 @@ test(
     await using carol = await createAgent({ listen })
     {
       await using alice = await createAgent(host)
-      await bob.join(await alice.issueJoinToken({ isSwarm: true }))
-      await carol.join(await alice.issueJoinToken({ isSwarm: true }))
+      await bob.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+        roles: ['member'],
+      })
+      await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+        roles: ['member'],
+      })
       await eventually(() => bob.trust.get(carol.id))
     }
     await bob.trust.lapse(carol.id)

@@ -33,7 +33,7 @@ test('an attached program answers during the drain, and returns after a restart'
   using home = newHome()
   await using first = await host(home.path)
   await using peer = await listening('peer')
-  await peer.join(await first.invite())
+  await peer.join(await first.invite({ roles: ['member'] }), { roles: ['member'] })
   await using attached = await attachAgent({ socket: doorPath(home.path) })
   const started = Promise.withResolvers<void>()
   const received: unknown[] = []

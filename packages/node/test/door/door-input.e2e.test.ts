@@ -33,7 +33,7 @@ test('large payloads bypass the chunks of Node.js, and arrive in order', { skip 
     import { stdioStream } from '@myelin/transport'
     const host = await createAgent({ listen: ['/memory/host'] })
     const bob = await createAgent({ name: 'bob' })
-    await bob.join(await host.invite())
+    await bob.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
     const got = []
     bob.handle('data', ({ payload }) => {
       if (got.push(payload) < ${payloads.length}) return

@@ -31,7 +31,7 @@ test('messages to a name wait in their order until its agent has started', async
   await using late = await listening('late', undefined, [], true)
   const seen: unknown[] = []
   late.handle<Uint8Array>('data', ({ payload }) => void seen.push(payload[0]))
-  await late.join(await world.host.invite())
+  await late.join(await world.host.invite({ roles: ['member'] }), { roles: ['member'] })
   assert.equal(await program.outcome(), 'ok')
   assert.deepEqual(seen, [1, 2])
 })

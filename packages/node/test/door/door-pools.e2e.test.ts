@@ -107,7 +107,7 @@ test('a program serves a topic until it closes the channel', async () => {
 test('a call that a program has seen goes to no other worker, and one that none has seen does', async () => {
   const client = await program()
   const runs: unknown[] = []
-  await alice.join(await bob.invite())
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   using _ofBob = bob.mesh?.serve('painters', 'paint', () => void runs.push('bob'))
   assert.equal(await attempt(client, { op: op.listen, type: 'paint' }), 'ok')
   assert.equal(

@@ -21,7 +21,7 @@ async function doorScene(t: TestContext) {
     await door[Symbol.asyncDispose]()
     await Promise.all([host, alice].map((agent) => agent.close({ drainMs: 0 })))
   })
-  await alice.join(await host.invite())
+  await alice.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
   const enter = async () => {
     const { client, server } = MemoryStream.pair('/memory/program', '/memory/door', setImmediate)
     const [input, output] = [new PassThrough(), new PassThrough()]

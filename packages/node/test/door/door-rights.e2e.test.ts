@@ -183,7 +183,7 @@ test('a peer that takes the name of another has no name at the door', async () =
     addedMs: 1,
   })
   await using other = await listening('bob')
-  await other.join(await host.invite())
+  await other.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
   const program = await world.program()
   program.send({ ...calling('peers'), id: 2 })
   const { peers } = JSON.parse(`${(await program.next())?.payload}`)

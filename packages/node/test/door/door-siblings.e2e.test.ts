@@ -213,7 +213,7 @@ test('publications reach the other programs, which count as one subscriber', asy
   await using world = await openOffice()
   const { office } = world
   await using peer = await createAgent({ listen })
-  await peer.join(await office.invite())
+  await peer.join(await office.invite({ roles: ['member'] }), { roles: ['member'] })
   const [one, two] = [await world.attach(), await world.attach()]
   const received: string[] = []
   for (const [name, program] of Object.entries({ one, two, office, peer } as Record<
@@ -245,7 +245,7 @@ test('limits hold for the sender and for the receiver', async () => {
   await using world = await openOffice()
   const { office } = world
   await using peer = await createAgent({ name: 'peer', listen })
-  await peer.join(await office.invite())
+  await peer.join(await office.invite({ roles: ['member'] }), { roles: ['member'] })
   const outward = await world.attach({ peers: [peer.id] })
   const inward = await world.attach({ peers: ['office'], types: ['news', 'data'] })
   const [forbidden, noSubscriber] = [

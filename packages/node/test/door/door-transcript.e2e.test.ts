@@ -16,7 +16,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
   cleanup.defer(() => rmSync(folder, { recursive: true }))
   const peer = cleanup.use(await openPeer({ listen: ['/memory/transcript'] }))
   const agent = cleanup.use(await createAgent({ name: 'worker' }))
-  await agent.join(await peer.invite())
+  await agent.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
   const door = cleanup.use(openDoor(agent))
   await door.listen(join(folder, 'door.sock'))
 

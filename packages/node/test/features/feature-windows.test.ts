@@ -24,7 +24,7 @@ async function homeWithUnread(
   await using ann = await createAgent({ home, listen: place(), features: [inside] })
   const { mailbox } = await ann.features.open(inside)
   await using bob = await createAgent()
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   for (const [type, payload] of mails) {
     for (const agent of [ann, bob]) registerBytes(agent, type)
     mailbox.limitHandler(type, () => false)
@@ -95,7 +95,7 @@ test('a message that arrives while a feature ends is not overtaken by one that a
   })
   await using ann = await createAgent({ features: [counter], listen: place() })
   await using bob = await createAgent({ features: [counter] })
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   const send = async (number: number) => {
     await bob.send(ann.id, 'count', Uint8Array.of(number))
     await bob.sessions.ping(ann.id)

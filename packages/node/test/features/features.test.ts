@@ -32,7 +32,7 @@ async function pair(t: TestContext, options: CreateAgentOptions) {
   const ann = await createAgent({ ...options, listen: [`/memory/features-${places}`] })
   const bob = await createAgent()
   t.after(() => Promise.all([ann.close(), bob.close()]))
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   return { ann, bob }
 }
 

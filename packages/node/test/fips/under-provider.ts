@@ -34,7 +34,7 @@ test('two agents join, talk, replace their keys and resume', async () => {
   const session = { rekeyMessages: 2, earlyData: true }
   await using alice = await fipsAgent({ session })
   await using bob = await fipsAgent({ session })
-  await alice.join(await bob.invite())
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   for (let i = 0; i < 9; i += 1) await echoes(alice, bob, `${i}`.repeat(i * 20_000))
   const [first] = alice.peers()
   assert.match(first?.security ?? '', /^XKhfs aes-256-gcm .*P-256/)
@@ -69,7 +69,7 @@ test('Unix sockets, shared memory and WebSocket carry sessions', async () => {
   for (const address of [`/unix/${socket('ipc')}`, `${tcp}/ws`, ...shared]) {
     await using alice = await fipsAgent({ listen: [] })
     await using bob = await fipsAgent({ listen: [address] })
-    await alice.join(await bob.invite())
+    await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
     await echoes(alice, bob)
   }
 })
@@ -78,7 +78,7 @@ test('mail, datagrams and jobs arrive', async () => {
   const listen = [tcp, '/ip4/127.0.0.1/udp/0']
   await using alice = await fipsAgent({ listen })
   await using bob = await createAgent({ crypto: { isFips: true }, listen })
-  await alice.join(await bob.invite())
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const sending = alice.mail.send(bob.id, 'json', 'two teas', { receipt: 'read' })
   const mail = await bob.mail.inbox({ types: ['json'] }).next()
   assert.equal(mail?.payload, 'two teas')
@@ -106,9 +106,9 @@ test('a mesh carries topics, a cluster and claims', async () => {
   await using alice = await fipsAgent({ mesh })
   await using bob = await fipsAgent({ mesh })
   await using carol = await fipsAgent({ mesh })
-  await bob.join(await alice.invite())
-  await carol.join(await alice.invite())
-  await carol.join(await bob.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await carol.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await carol.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const members = [alice, bob, carol]
   const ids = members.map(({ id }) => id)
   const news = carol.topics.subscribe('news')
@@ -134,7 +134,7 @@ test('keys, a vault and the audit log are there after a restart', async () => {
   await using bob = await fipsAgent()
   {
     await using alice = await fipsAgent(options)
-    await alice.join(await bob.invite())
+    await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
     const board = await alice.vault.open('board')
     await board.transaction((changes) => changes.set('task', 'test it'))
     await board.permit(bob.id, [{ may: ['read'] }])

@@ -56,7 +56,7 @@ test('a joined peer that is gone and the mail for it are reported after a while'
   const bob = await createAgent({ name: 'bob', listen: ['/memory/own-health'] })
   const ann = await createAgent({ home, clock, logger })
   t.after(() => Promise.all([ann.close({ drainMs: 0 }), bob.close()]))
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   ann.keep(bob.id)
   await ann.send(bob.id, 'echo', new Uint8Array(1), { receipt: 'none', path: 'mix' })
   assert.equal((await lineOf(ann, 'outbox'))?.state, 'ok')
@@ -84,7 +84,7 @@ test('an agent that keeps its version to itself has none in the status of its pe
   const listen = ['/memory/own-version']
   await using bob = await createAgent({ listen, session: { tellVersion: false } })
   await using ann = await createAgent({ logger })
-  await ann.join(await bob.invite())
+  await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const { machines = [] } = await localControl({ agent: ann, clock: systemClock }).call(
     'status',
     {},

@@ -47,7 +47,7 @@ test('a dead letter that was to take the mixes takes them when it is revived, al
   const arrived: unknown[] = []
   bob.handle('json', ({ payload }) => void arrived.push(payload))
   let ann = await complete(createAgent(options))
-  await complete(ann.join(await complete(bob.invite())))
+  await complete(ann.join(await complete(bob.invite({ roles: ['member'] })), { roles: ['member'] }))
   const sending = ann.mail.send(bob.id, 'json', 'secret', { path: 'mix', ttlMs: 1000 })
   await assert.rejects(complete(sending), { code: 'FABRIC_DELIVERY_TIMEOUT' })
   await simulation.advance(10_000)
@@ -77,7 +77,7 @@ test('an agent outside the mesh gives mail for a strict recipient to no carrier'
     name === 'eva' ? { mix: { mode: 'strict' } } : {},
   )
   const gil = await complete(createAgent({ ...simulation.host('gil').ports, dtn }))
-  await complete(gil.join(await complete(eva.invite())))
+  await complete(gil.join(await complete(eva.invite({ roles: ['member'] })), { roles: ['member'] }))
   assert.equal((await complete(gil.mail.send(eva.id, 'json', 'in a session')))?.signer, eva.id)
   await complete(eva.close())
   await complete(gil.mail.send(eva.id, 'json', 'later', { receipt: 'none' }))
@@ -139,7 +139,9 @@ for (const listen of [[], ['/memory/gil.1']])
     const gil = await complete(
       createAgent({ ...ports, listen, announce: [`/dark/p2p/${first.id}`] }),
     )
-    await complete(gil.join(await complete(ann.invite())))
+    await complete(
+      gil.join(await complete(ann.invite({ roles: ['member'] })), { roles: ['member'] }),
+    )
     await complete(ann.mail.send(gil.id, 'json', 'through mixes', { receipt: 'none' }))
     await simulation.advance(20_000)
     assert.equal(gil.mail.box.stats.accepted, 0)
@@ -173,7 +175,7 @@ test('a member of a bounded mesh writes to a strict recipient in a session', asy
   )
   const mesh = { isOn: true, view: 'bounded' } as const
   const gil = await complete(createAgent({ ...simulation.host('gil').ports, mesh }))
-  await complete(gil.join(await complete(eva.invite())))
+  await complete(gil.join(await complete(eva.invite({ roles: ['member'] })), { roles: ['member'] }))
   assert.equal((await complete(gil.mail.send(eva.id, 'json', 'hello')))?.signer, eva.id)
 })
 
@@ -187,5 +189,10 @@ test('the id of an ordinary agent, written as a dark name, cuts it off only unti
   first.sessions.resolve(encodeDarkName({ publicKey: publicKeyOf(gil.id) }))
   await complete(first.close())
   const ann = await complete(createAgent(simulation.host('ann').ports))
-  assert.equal(await complete(ann.join(await complete(gil.invite()))), gil.id)
+  assert.equal(
+    await complete(
+      ann.join(await complete(gil.invite({ roles: ['member'] })), { roles: ['member'] }),
+    ),
+    gil.id,
+  )
 })

@@ -44,7 +44,7 @@ test('an agent lives with its identity key on a token, and is the same one tomor
     const own = alice.addresses.map((address) => address.replace(/\/p2p\/.*/, ''))
     assert.deepEqual(alice.record().addresses, own, 'signed before anybody can ask')
     alice.handle('echo', ({ payload }) => payload)
-    await bob.join(await alice.issueJoinToken())
+    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
     const { payload } = await bob.request(alice.id, 'echo', Uint8Array.of(1, 2, 3))
     assert.deepEqual(payload, Uint8Array.of(1, 2, 3))
   }

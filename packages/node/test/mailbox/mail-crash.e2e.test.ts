@@ -48,7 +48,7 @@ async function scene(file: string) {
   const door = `/memory/mail-crash-${doors}`
   const alice = await createAgent({ name: 'alice', listen: [door], mailbox: { file }, logger })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob, events }
 }
 

@@ -13,7 +13,7 @@ async function couple(): Promise<{ alice: NodeAgent; bob: NodeAgent }> {
   doors += 1
   const alice = await createAgent({ name: 'alice', listen: [`/memory/mailbox-${doors}`] })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob }
 }
 
@@ -59,7 +59,7 @@ async function homes() {
     createAgent({ name, home: join(folder, name), ...options })
   const alice = await open('alice', { listen: [door] })
   const bob = await open('bob')
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   return {
     alice,
     bob,

@@ -43,7 +43,7 @@ test('by way of a relay, mail of every size around the limit arrives or comes ba
 test('an answer that is too large for the one who asked is refused with the reason', async () => {
   await using alice = await createAgent({ listen: ['/memory/takes-less-answers'] })
   await using bob = await createAgent({ limits })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   alice.handle<Uint8Array>('echo', ({ payload }) => size(1000 * payload.length))
   await assert.rejects(bob.request(alice.id, 'echo', size(200)), {
     code: 'FABRIC_HANDLER_REFUSED',
@@ -58,7 +58,8 @@ test('as a bundle, as a message of a group and of a topic', async () => {
   await using alice = await createAgent({ dtn, listen })
   await using bob = await createAgent({ dtn, limits })
   await using carol = await createAgent({ dtn })
-  for (const agent of [bob, carol]) await agent.join(await alice.issueJoinToken())
+  for (const agent of [bob, carol])
+    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
 
   // Bundles are cut into what the neighbour takes.
   const [from, to] = [alice, bob].map(({ bundles }) => bundles?.node ?? assert.fail())

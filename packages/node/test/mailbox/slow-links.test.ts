@@ -26,7 +26,10 @@ async function withRelays(t: TestContext, shape: LinkShape) {
   const use = relays.map(({ id }, at) => `/ip4/192.0.2.${at + 1}/tcp/4001/p2p/${id}`)
   const [alice, bob] = await network.pair({ relay: { use } })
   for (const relay of relays)
-    for (const agent of [alice, bob]) await network.run(agent.join(await relay.invite()))
+    for (const agent of [alice, bob])
+      await network.run(
+        agent.join(await relay.invite({ roles: ['member'] }), { roles: ['member'] }),
+      )
   bob.handle('data', () => {})
   return { network, alice, bob, relays }
 }

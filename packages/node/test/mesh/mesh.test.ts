@@ -122,7 +122,9 @@ test('an agent without a mesh does not mind one that has', async () => {
     'the boot',
   )
   assert.equal(plain.mesh, undefined)
-  const joined = ann.issueJoinToken().then((token) => plain.join(token))
+  const joined = ann
+    .issueJoinToken({ roles: ['member'] })
+    .then((token) => plain.join(token, { roles: ['member'] }))
   await simulation.complete(joined, patienceMs, 'the join')
   await simulation.advance(60_000)
   assert.deepEqual(ann.mesh?.members(), [])
@@ -134,7 +136,9 @@ test('a member that we do not trust is known by way of others, and so is its rec
   const simulation = new Simulation({ seed: 5 })
   const [ann, ben] = (await meshOf(simulation, ['ann', 'ben'])) as [NodeAgent, NodeAgent]
   const dia = await bootMember(simulation, 'dia')
-  const joined = ann.issueJoinToken().then((token) => dia.join(token))
+  const joined = ann
+    .issueJoinToken({ roles: ['member'] })
+    .then((token) => dia.join(token, { roles: ['member'] }))
   await simulation.complete(joined, patienceMs, 'the join')
   assert.ok(await simulation.until(() => knows(ben, 2) && knows(dia, 2), 10_000))
   assert.equal(ben.known(dia.id)?.record, undefined)

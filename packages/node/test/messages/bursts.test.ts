@@ -16,7 +16,8 @@ async function hub(t: TestContext, options: Parameters<typeof createAgent>[0] = 
   const first = await createAgent({ name: 'first', ...options })
   const second = await createAgent({ name: 'second' })
   t.after(() => Promise.all([center, first, second].map((agent) => agent.close())))
-  for (const agent of [first, second]) await agent.join(await center.invite())
+  for (const agent of [first, second])
+    await agent.join(await center.invite({ roles: ['member'] }), { roles: ['member'] })
   const publish = (value: unknown, more = {}) =>
     center.topics.publish('news', value, { type: 'json', ...more })
   return { center, first, second, publish }

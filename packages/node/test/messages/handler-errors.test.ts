@@ -26,7 +26,7 @@ async function scene(t: TestContext, options: CreateAgentOptions = {}) {
   const server = await createAgent({ listen: [`/memory/handler-errors-${scenes}`], ...options })
   const caller = await createAgent()
   t.after(() => Promise.all([server.close(), caller.close()]))
-  await caller.join(await server.invite())
+  await caller.join(await server.invite({ roles: ['member'] }), { roles: ['member'] })
   server.handle<string>('json', ({ payload }) => {
     if (payload === 'refuse') throw new Refusal('no')
     callModel(payload)

@@ -11,7 +11,7 @@ async function openPair() {
   const logger = { child: () => logger, log: () => {} }
   const bank = opened.use(await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'], logger }))
   const shop = opened.use(await createAgent())
-  await shop.join(await bank.invite())
+  await shop.join(await bank.invite({ roles: ['member'] }), { roles: ['member'] })
   return Object.assign(opened, { bank, shop })
 }
 

@@ -15,7 +15,7 @@ export async function openPair(
   const listen = [`/memory/request-world-${pairs}`]
   const worker = opened.use(await createAgent({ name: 'worker', listen, ...ofWorker }))
   const caller = opened.use(await createAgent({ name: 'caller', ...ofCaller }))
-  await caller.join(await worker.invite())
+  await caller.join(await worker.invite({ roles: ['member'] }), { roles: ['member'] })
   return { caller, worker, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 

@@ -23,7 +23,7 @@ for (const [name, call] of Object.entries(calls))
       const isEven = Buffer.alloc(payload.length, payload[0]).equals(payload)
       got.push([payload.length, isEven && payload[0]])
     })
-    await peer.join(await host.invite())
+    await peer.join(await host.invite({ roles: ['member'] }), { roles: ['member'] })
     const sizes = [2 ** 20, ...Array<number>(200).fill(4000), 300_000, 3 * 2 ** 20, 1, 70_000]
     const buffer = new Uint8Array(3 * 2 ** 20)
     for (const [number, size] of sizes.entries())

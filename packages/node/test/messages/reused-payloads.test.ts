@@ -19,7 +19,7 @@ for (const [name, call] of Object.entries(calls))
   test(`a payload can be reused when ${name} has given up waiting`, async () => {
     await using slow = await createAgent({ name: 'slow', listen: [`/memory/reused-${name}`] })
     await using sender = await createAgent({ name: 'sender' })
-    await sender.join(await slow.invite())
+    await sender.join(await slow.invite({ roles: ['member'] }), { roles: ['member'] })
     const opening = Promise.withResolvers<void>()
     const ends: unknown[] = []
     slow.handle<Uint8Array>('data', ({ payload }) => {

@@ -20,7 +20,7 @@ async function hub(
   const others: NodeAgent[] = []
   for (let i = 0; i < count; i += 1) {
     const other = await createAgent({ name: `other-${i}` })
-    await other.join(await center.issueJoinToken({ roles }))
+    await other.join(await center.issueJoinToken({ roles }), { roles: ['member'] })
     others.push(other)
   }
   return [center, ...others]

@@ -44,7 +44,7 @@ export function bothWays(
       const owner = opened.use(await createAgent({ ...usual, name: 'office', home, control }))
       const meet = async (name: string) => {
         const other = opened.use(await createAgent({ ...usual, name }))
-        await other.join(await owner.invite())
+        await other.join(await owner.invite({ roles: ['member'] }), { roles: ['member'] })
         return other
       }
       const peer = await meet('peer')

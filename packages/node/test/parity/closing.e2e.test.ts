@@ -91,7 +91,7 @@ bothWays(
   'close gives no lock away while its handler is running',
   async ({ agent, owner, peer, meet }) => {
     const third = await meet('third')
-    await third.join(await peer.invite())
+    await third.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
     const members = [owner, peer, third]
     await Promise.all(members.map(({ cluster }) => cluster.start(members.map(({ id }) => id))))
     const events: unknown[] = []
@@ -294,7 +294,7 @@ for (const closer of ['agent', 'owner'] as const)
       const job = await peer.jobs.submit('order', 1)
       await eventually(() => events.length > 0)
       const other = await meet('other')
-      await other.join(await peer.invite())
+      await other.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
       await workAs('second', other)
       await scene[closer].close()
       await job.result()

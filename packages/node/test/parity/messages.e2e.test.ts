@@ -99,7 +99,7 @@ bothWays(
 bothWays(
   'a program joins, disconnects and connects',
   async ({ agent, peer }) => {
-    const id = await agent.join(await peer.invite())
+    const id = await agent.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
     await agent.disconnect(peer.id)
     const without = (await agent.peers()).length
     const { name } = await agent.connect(peer.id)

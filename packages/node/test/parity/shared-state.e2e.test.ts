@@ -140,7 +140,7 @@ test(
   async () => {
     await using scene = await office()
     await using peer = await createAgent({ name: 'peer', listen: ['/ip4/127.0.0.1/tcp/0'], logger })
-    await peer.join(await scene.owner.invite())
+    await peer.join(await scene.owner.invite({ roles: ['member'] }), { roles: ['member'] })
     const group = await scene.agent.groups.create('team', { suite: 1 })
     await group.invite(peer.id)
     await eventually(async () => (await peer.groups.invitations()).length > 0)

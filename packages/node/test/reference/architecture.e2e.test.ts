@@ -57,7 +57,7 @@ async function withTwoAgents(use: (alice: NodeAgent, bob: NodeAgent) => Promise<
   await using alice = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using bob = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   bob.handle('data', () => {})
-  await alice.join(await bob.invite())
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   await use(alice, bob)
 }
 

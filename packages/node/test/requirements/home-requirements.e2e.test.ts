@@ -198,7 +198,10 @@ test('without the policy engine of its program, an agent admits nobody', async (
   await assert.rejects(ruleOf(home), /requires policyEngine, as the program .*first\.js said/)
   {
     await using agent = await createAgentForOneCall({ home })
-    await assert.rejects(agent.join(await peer.invite()), /policyEngine/)
+    await assert.rejects(
+      agent.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] }),
+      /policyEngine/,
+    )
   }
   await (await HomeRequirements.read(home)).forget(['policyEngine'])
   assert.equal(await ruleOf(home), 'pin')
@@ -209,7 +212,10 @@ test('beside a program that has the audit log, a command removes a peer and talk
   await using peer = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   await using program = await createAgent({ home, trust: [{ agent: peer.id }] })
   await using command = await createAgentForOneCall({ home, logger: silentLogger })
-  await assert.rejects(command.join(await peer.invite()), /audit\.mode/)
+  await assert.rejects(
+    command.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] }),
+    /audit\.mode/,
+  )
   await command.trust.remove(peer.id)
   program.trust.refresh()
   assert.equal(program.trust.get(peer.id), undefined)

@@ -151,7 +151,7 @@ test('a group goes on after a full disk and a file that is taken away: nothing s
   const options = { name: 'alice', home, mailbox, listen: [address], logger }
   const alice = await createAgent(options)
   await using bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken())
+  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
   const team = await alice.group.create('team')
   await team.invite(bob.id)
   await eventually(async () => (await bob.group.invitations()).length > 0)

@@ -31,7 +31,7 @@ test('an agent that is short of memory refuses what can wait, and takes all agai
   await using bob = await createAgent({ name: 'bob' })
   await using carol = await createAgent({ name: 'carol' })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const token = await alice.invite()
   const ask = (priority: 'low' | 'normal' | 'critical') =>
     bob.request(alice.id, 'echo', new Uint8Array([1]), { priority })

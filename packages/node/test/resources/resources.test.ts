@@ -160,7 +160,7 @@ test('an agent with a limited bandwidth counts what it sends by priority', async
   await using alice = await createAgent({ name: 'alice', listen })
   await using bob = await createAgent({ name: 'bob', bandwidth: { bytesPerSecond: 100 * mb } })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.invite())
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   for (const priority of ['low', 'critical'] as const)
     await bob.request(alice.id, 'echo', new Uint8Array(5_000), { priority })
   const sent = (priority: string) =>

@@ -11,7 +11,7 @@ for (const how of ['restart', 'crash'])
     inWorld(async (world) => {
       const [first, bob] = await pair(world)
       const cid = await world.start('cid')
-      await cid.join(await first.invite())
+      await cid.join(await first.invite({ roles: ['member'] }), { roles: ['member'] })
       const all = [await subscribed(bob, 'news/*'), await subscribed(cid, '*')]
       await world.sleep(500)
       if (how === 'crash') world.crash(first)
@@ -34,7 +34,7 @@ for (const how of ['restart', 'crash'])
 test('a publisher waits for a subscriber that it cannot call', () =>
   inWorld(async ({ start, sleep }) => {
     const [first, bob] = [await start('ann'), await start('bob', { listen: [] })]
-    await bob.join(await first.invite())
+    await bob.join(await first.invite({ roles: ['member'] }), { roles: ['member'] })
     await subscribed(bob, 'news')
     await first.close()
     const ann = await start('ann')

@@ -164,7 +164,7 @@ for (const side of ['publisher', 'subscriber'])
         await world.start('ann', { policy }),
         await world.start('bob', { policy }),
       ]
-      await bob.join(await ann.invite())
+      await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
       const got = await subscribed(bob, 'news')
       const [owner, limited] = side === 'publisher' ? [ann, bob] : [bob, ann]
       for (const [at, role] of ['member', 'narrow', 'member'].entries()) {

@@ -76,6 +76,6 @@ export async function subscribed(agent: NodeAgent, pattern: string): Promise<See
 /** Ann publishes, and Bob has joined her. */
 export async function pair({ start }: World): Promise<[NodeAgent, NodeAgent]> {
   const [ann, bob] = [await start('ann'), await start('bob')]
-  await bob.join(await ann.invite())
+  await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   return [ann, bob]
 }

@@ -69,7 +69,7 @@ test('each mail of a batch keeps its context through restarts of both agents', a
   }
   const [startAnn, startBob] = [starter('ann'), starter('bob')]
   let [ann, bob] = [await startAnn(), await startBob()]
-  await complete(ann.join(await complete(bob.invite())))
+  await complete(ann.join(await complete(bob.invite({ roles: ['member'] })), { roles: ['member'] }))
   await complete(bob.close())
   const traces = [traceOf(0), undefined, traceOf(2)]
   for (const [number, trace] of traces.entries())

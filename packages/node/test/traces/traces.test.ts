@@ -55,7 +55,7 @@ test("one trace leads from a person's answer to what the assistant elsewhere doe
   {
     await using laptop = await open('laptop')
     await using server = await open('server')
-    await server.join(await laptop.invite())
+    await server.join(await laptop.invite({ roles: ['member'] }), { roles: ['member'] })
     const human = await laptop.assistants.human()
     const reviewer = await server.assistants.join({ name: 'reviewer', client: 'test' })
     await eventually(async () =>
@@ -109,7 +109,7 @@ test('a job is one trace, from its submitter through each attempt to the jobs th
   {
     await using boss = await open('boss')
     await using hand = await open('hand')
-    await hand.join(await boss.invite())
+    await hand.join(await boss.invite({ roles: ['member'] }), { roles: ['member'] })
     hand.jobs.work('sum', async ({ input, attempt, trace }) => {
       if (attempt === 1) throw new Error(`cannot read ${input}`)
       await hand.jobs.submit('file', input, { trace })

@@ -48,7 +48,7 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
     signal: stop.signal,
     isPrivate: false,
     patienceMs: 60_000,
-    coordinator: await agent.join(await liar.invite()),
+    coordinator: await agent.join(await liar.invite({ roles: ['member'] }), { roles: ['member'] }),
     table: madeUp('t', 40, (_, at) => ({ x: at, y: at })),
     signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
     pause: () => turn(working.steps++),

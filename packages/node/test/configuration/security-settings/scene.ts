@@ -64,7 +64,7 @@ export async function openScene() {
   const original = join(folder, 'original')
   {
     await using first = await createAgent({ home: original, trust: [{ agent: tlsPeer.id }] })
-    await first.join(await peer.invite())
+    await first.join(await peer.invite({ roles: ['member'] }), { roles: ['member'] })
     await tlsPeer.trust.add({ agent: first.id, roles: ['member'], source: 'manual', addedMs: 0 })
   }
   let homes = 0
