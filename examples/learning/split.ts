@@ -24,7 +24,8 @@ await using server = await createAgent({ name: 'server', listen: ['/ip4/127.0.0.
 using _stages = serveStages(server, rates)
 
 await using clinic = await createAgent({ name: 'clinic' })
-const servers = [await clinic.join(await server.invite())]
+const trainer = { roles: ['model-trainer'] }
+const servers = [await clinic.join(await server.invite(trainer), trainer)]
 const layers = splitWeights(createNetwork(shape, new SeededRandom(1)))
 const stages = layers.map((weights, layer) =>
   layer === 1

@@ -33,7 +33,7 @@ export async function startHelper(owner: NodeAgent): Promise<Helper> {
   })
   for await (const line of createInterface({ input: child.stdout })) {
     const [id = '', token = ''] = line.split(' ')
-    await owner.join(token)
+    await owner.join(token, { roles: ['model-trainer'] })
     return { id: id as AgentId, process: child }
   }
   throw new Error('the helper has ended before it was ready')

@@ -116,7 +116,9 @@ test('no stored model call is made twice, whichever process is killed', {
   await myelin('init back --home back --config back.toml')
   const up = ['myelin', 'up', '--json', '--listen', '/ip4/127.0.0.1/tcp/7400']
   let keeper = await serve(...up)
-  await myelin(`join ${JSON.parse(await myelin('invite --json')).token} --config back.toml`)
+  await myelin(
+    `join ${JSON.parse(await myelin('invite --role member --json')).token} --role member --config back.toml`,
+  )
   let workers = await startWorkers()
   const id = await submit()
   for (let step = 1; step <= 12; step += 1) {

@@ -37,7 +37,7 @@ with Agent(name="alice") as alice, Agent(listen=LOOPBACK) as bob, Agent(listen=L
     blocks = list(split.transformer.h)
     for agent, part in ((bob, blocks[:3]), (carol, blocks[3:])):
         serve(agent, "blocks", Blocks(part).eval())
-        alice.join(agent.invite())
+        alice.join(agent.invite(roles=["model-trainer"]), roles=["model-trainer"])
     split.transformer.h = torch.nn.ModuleList(RemoteModule(alice, one.id, "blocks") for one in (bob, carol))
 
     tokens = []

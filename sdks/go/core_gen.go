@@ -154,6 +154,8 @@ type TrustAddParams struct {
 	Agent string   `json:"agent"`
 	Name  string   `json:"name,omitempty"`
 	Roles []string `json:"roles,omitempty"`
+	// Roles beside those that it has.
+	AddedRoles []string `json:"addedRoles,omitempty"`
 	// The fingerprint to pin, or none to forget the pin.
 	PostQuantumKey string `json:"postQuantumKey,omitempty"`
 }

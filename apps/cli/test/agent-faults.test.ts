@@ -84,7 +84,7 @@ test('a wrong token, role, name, time or agent says what would be right', async 
     /the join token cannot be read \(token_text\); copy all of it/,
   )
   await fails(2, ['trust', 'add', 'bob'], /"bob" does not name an agent/)
-  await fails(2, ['trust', 'add', anotherThan(id), '--role', 'king'], /use one of member, worker/)
+  await fails(2, ['trust', 'add', anotherThan(id), '--role', 'king'], /use one of peer, subscriber/)
   await fails(2, ['trust', 'add', anotherThan(id), '--name', '-'], /"-" cannot be a name; use/)
   await fails(2, ['invite', '--lifetime', 'long'], /is not a time such as 30m/)
   await fails(2, ['invite', '--address', '/ip4/1.2.3.4'], /has no supported form/)

@@ -42,7 +42,8 @@ before(async () => {
   for (const [name, { run }] of Object.entries({ alice, bob }))
     await ok(run('init', '--name', name))
   await using _alice = await service()
-  await ok(bob.run('join', await ok(alice.run('invite'))))
+  const role = ['--role', 'member']
+  await ok(bob.run('join', await ok(alice.run('invite', ...role)), ...role))
 })
 
 test('what nobody handles waits in the inbox of the peer, and send says so', async () => {

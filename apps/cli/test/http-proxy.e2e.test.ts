@@ -158,7 +158,7 @@ witnesses = ["https://witness.test:${closed}#${key}"]`,
     await agent.line(/^address /)
     await using _cluster = start(`cluster start --at etcd://etcd.test:${closed}`)
     await using sharing = start(
-      `mcp share search --role member --url http://tools.test:${closed}/mcp`,
+      `mcp share search --role peer --url http://tools.test:${closed}/mcp`,
     )
     await sharing.line(/search/)
     const bob = new Member(root, 'bob')

@@ -33,7 +33,7 @@ test('jobs are stored without an agent, and a worker in the same folder runs the
     }),
   ])
   assert.equal(dead.code, 3)
-  assert.match(dead.stderr, /JOB_DEAD: .*exit code 7: so\\u001brry/)
+  assert.match(dead.stderr, /JOB_DEAD: .*exit code 7; caused by so\\u001brry/)
   assert.deepEqual([large.code, large.bytes.length], [0, 9_000_000])
   worker.kill('SIGINT')
   assert.equal(await worker.exit, 0)

@@ -3,7 +3,7 @@
 
 import { TaskState } from '@a2a-js/sdk'
 import { TaskNotCancelableError, UnsupportedOperationError } from '@a2a-js/sdk/errors'
-import { describeError, MyelinError, sleep } from '@myelin/base'
+import { describeError, MyelinError, sleep, withoutCauses } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { JobOutput, type OutputEvent } from './job-output.ts'
 import { jobInputOf, partOf, repeats } from './job-parts.ts'
@@ -128,7 +128,7 @@ async function follow(task: TaskHandle, open: () => Promise<ServedJob>): Promise
       // The job would go on without a reader.
       else await job?.cancel().catch(() => {})
       if (code === 'JOB_CANCELLED') return task.state(TaskState.TASK_STATE_CANCELED)
-      return task.fail(describeError(error))
+      return task.fail(withoutCauses(describeError(error)))
     }
 }
 

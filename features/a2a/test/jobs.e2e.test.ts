@@ -59,12 +59,13 @@ test('parts stream, and those of a later attempt replace them', async () => {
   assert.deepEqual(textsOf(await client.get(id)), ['output ab', 'result done'])
 })
 
-test('a dead job fails its task with its reason', async () => {
-  agent.jobs.work('dead', () => Promise.reject(new Error('the disk is full')))
+test('a dead job fails its task with its message, and without its causes', async () => {
+  const cause = new Error('/srv/other-customer')
+  agent.jobs.work('dead', () => Promise.reject(new Error('the disk is full', { cause })))
   await using client = await (await serve('dead'))()
   const { status } = (await client.call('SendMessage', message('x'))).result.task
   assert.equal(status.state, 'TASK_STATE_FAILED')
-  assert.match(status.message.parts[0].text, /the disk is full/)
+  assert.match(status.message.parts[0].text, /the disk is full$/)
 })
 
 test('files and data reach the handler, and more parts than a task has events come back', async () => {

@@ -45,7 +45,10 @@ test('a model with squares is trained, served and asked', { tags: ['slow'] }, as
   const server = bob.start(...serve)
   await server.line(/^serving m.safetensors encrypted/)
   await server.line(/no privacy budget/)
-  await ann.ok('join', (await until(() => bob.ok('invite'))).trim())
+  await ann.ok(
+    ...['join', '--role', 'model-user'],
+    (await until(() => bob.ok('invite', '--role', 'model-user'))).trim(),
+  )
   const how = words('../rows.csv --probabilities --json')
   const plain: Row[] = JSON.parse(await bob.ok('learn', 'predict', 'm.safetensors', ...how))
   const asked: Row[] = JSON.parse(await ann.ok('model', 'ask', 'bob', ...how))
@@ -65,7 +68,12 @@ test('a model with squares is trained, served and asked', { tags: ['slow'] }, as
 
   // Both agents are running, and the model is served for as long as the command runs.
   await Promise.all([bob.up(), ann.up()])
-  await ann.ok('join', (await bob.ok('invite')).trim())
+  await ann.ok(
+    'join',
+    '--role',
+    'model-user',
+    (await bob.ok('invite', '--role', 'model-user')).trim(),
+  )
   const beside = bob.start(...serve)
   await beside.line(/^serving/)
   assert.equal(

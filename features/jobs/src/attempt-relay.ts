@@ -9,6 +9,8 @@ import type { RunHost } from './steps/run-journal.ts'
 export type RelayedEnd = { readonly result: Uint8Array } | { readonly ending: Ending }
 
 export interface RelayHost extends Pick<RunHost, 'lease' | 'reports' | 'startMs' | 'trace'> {
+  /** Whether the causes and stacks of its errors are stored. */
+  readonly sharesStacks: boolean
   acceptsSender(query: SenderQuery): Promise<boolean>
   /** Ends the attempt while its handler is running. It does nothing after an abort. */
   interrupt(outcome: Interruption, reason: Error): void

@@ -1,6 +1,6 @@
 // One attempt of a job at its worker, from its lease to its last report.
 
-import type { Timer, TraceSpan } from '@myelin/base'
+import { type Timer, type TraceSpan, withoutCauses } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
@@ -8,7 +8,7 @@ import type { AttemptRelay, Interruption, RelayedEnd, RelayHost } from './attemp
 import { AttemptReports, type Ending, type Reports } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
 import { hasCode, jobError, lostLease } from './errors.ts'
-import { detailsOf, reasonOf } from './handler-errors.ts'
+import { detailsOf, reasonOf, redactedReasonOf } from './handler-errors.ts'
 import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
 import type { KeptRuns } from './kept-runs.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
@@ -222,6 +222,7 @@ export class Attempt implements LeasedAttempt {
     if (this.#parts.relay !== undefined) {
       this.#relay = this.#parts.relay({
         ...host,
+        sharesStacks: this.#parts.sharesStacks(this.#lease),
         acceptsSender: (query) => acceptsSender(this.#parts, host, query),
         interrupt: (outcome, reason) => this.interrupt(outcome, reason),
         ended,
@@ -289,13 +290,14 @@ export class Attempt implements LeasedAttempt {
   /** `shown` is what the programmer gets to see. */
   #failureOf(error: unknown, shown: unknown = error): Ending {
     if (error instanceof Refusal) return { outcome: 'refused', error: reasonOf(error.message) }
-    const { logger, queue, decode, sharesStacks } = this.#parts
+    const { logger, queue, decode } = this.#parts
     const { id: job, attempt } = this.#lease
     // Only a program at the door has a decoder, and it prints its exceptions itself.
     const isCancellation = hasCode(error, 'JOB_CANCELLED') && this.#handler?.isCancelled
     if (this.#aborted === undefined && decode === undefined && !isCancellation)
       logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(shown) })
-    if (!sharesStacks) return { outcome: 'failed', error: reasonOf(error) }
+    if (!this.#parts.sharesStacks(this.#lease))
+      return { outcome: 'failed', error: withoutCauses(redactedReasonOf(error)) }
     return { outcome: 'failed', ...detailsOf(error) }
   }
 

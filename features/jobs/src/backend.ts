@@ -99,9 +99,9 @@ export interface JobStatus {
   readonly schedule: Schedule | undefined
   /** The number of stored parts. */
   readonly parts: number
-  /** Why the last attempt has failed, with the messages of its causes. */
+  /** Why the last attempt has failed, with the messages of its causes unless you are an outsider. */
   readonly error: string | undefined
-  /** The stack trace of that error and of its causes, unless the worker keeps it to itself. Lists leave it out. */
+  /** The stack trace of that error and of its causes, unless you are an outsider. Lists leave it out. */
   readonly stack: string | undefined
   readonly createdMs: number
   /** When the last attempt began. */

@@ -1,6 +1,6 @@
 // What a handler has thrown, as its job keeps it.
 
-import { describeError, isError, redactUrls } from '@myelin/base'
+import { causeSeparator, describeError, isError, redactUrls } from '@myelin/base'
 import { causesMax, reasonLengthMax, stackLengthMax } from './limits.ts'
 
 /** The message of the error alone. */
@@ -25,7 +25,7 @@ export function detailsOf(thrown: unknown): { error: string; stack: string | und
     const chain = chainOf(thrown)
     let error = reasonOf(thrown)
     for (const cause of chain.slice(1).map(reasonOf))
-      if (!error.includes(cause)) error += `: ${cause}`
+      if (!error.includes(cause)) error += causeSeparator + cause
     const stacks = chain.flatMap((one) => (isError(one) && one.stack ? one.stack : []))
     const stack = stacks
       .map((one) => shortened(redactUrls(one), stackLengthMax / stacks.length - 20))

@@ -40,7 +40,7 @@ export interface SenderFacts {
   readonly by?: string | undefined
 }
 
-/** A manager may manage the queue by the word of the keeper, or in a broker by that of the submitter. */
+/** A manager may answer the jobs of the queue by the word of the keeper, or in a broker by that of the submitter. */
 export const senderStandings = ['unknown', 'manager', 'shut'] as const
 export type SenderStanding = (typeof senderStandings)[number]
 

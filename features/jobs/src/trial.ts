@@ -50,7 +50,7 @@ export class Trial {
       kept: new KeptRuns(clock, 0),
       tracer: noTracer,
       waits: { parent: { run: <Value>(_: unknown, work: () => Value): Value => work() } },
-      sharesStacks: true,
+      sharesStacks: () => true,
       sign: async () => emptyBytes,
       mayAnswer: async () => true,
       vacated: () => {},

@@ -158,7 +158,7 @@ for (const cause of ['waits for a child', 'has a keeper that accepts no report']
       number: 0,
       keepRunsMs: 0,
       graceMs: 0,
-      sharesStacks: false,
+      sharesStacks: () => false,
       mayAnswer: async () => false,
       random,
       clock,

@@ -12,6 +12,8 @@ export interface Cast {
   readonly submitter: NodeAgent
   /** An agent that may manage the queues, if the submitter may not. */
   readonly manager?: NodeAgent
+  /** Whether the submitter may not read the causes of errors. */
+  readonly isOutsider?: boolean
   /** Each call gives a further agent, unless all work is done by the submitter. */
   worker(): Promise<NodeAgent>
 }
@@ -298,14 +300,22 @@ export function backendSuite(
     assert.equal(await job.result(), 2)
   })
 
-  it('a failed attempt keeps its causes and its stack, without logins', async ({ jobs, hand }) => {
+  it('a failed attempt keeps its causes and its stack, without logins', async ({
+    jobs,
+    hand,
+    isOutsider,
+  }) => {
     hand.jobs.work('ask', function askTheModel() {
       throw new TypeError('fetch failed', {
         cause: new Error('refused by https://me:hunter2@model.test/'),
       })
     })
     const job = await jobs.submit('ask', 0, { attempts: 1 })
-    await assert.rejects(job.result(), { message: /fetch failed: refused by/ })
+    if (isOutsider) {
+      await assert.rejects(job.result(), { message: /fetch failed$/ })
+      return assert.equal((await job.status()).stack, undefined)
+    }
+    await assert.rejects(job.result(), { message: /fetch failed; caused by refused by/ })
     const status = await job.status()
     assert.match(
       status.stack ?? '',

@@ -20,6 +20,7 @@ backendSuite('at a third agent', async (t) => {
   const jobs = { at: keeper.id }
   return {
     manager: keeper,
+    isOutsider: true,
     submitter: await guestOf(keeper, 'boss', { jobs, roles: ['coordinator'] }),
     worker: () => guestOf(keeper, 'hand', { jobs, roles: ['worker'] }),
   }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { aborted, reaches, scene, served } from '@myelin/fixtures/jobs/job-scene'
+import { defaultPolicy, type RoleRules } from '@myelin/guard'
 import { eventually, verifies } from '@myelin/testkit'
 
 test('a worker serves several keepers in turns, and never runs more than it may', async (t) => {
@@ -57,7 +58,7 @@ test('a worker finds the jobs of a member of its mesh with which it has no sessi
 })
 
 const policy = {
-  member: { sends: ['*'], receives: ['*'] },
+  member: defaultPolicy.member as RoleRules,
   painter: {
     sends: ['myelin-job-work', 'mesh-*'],
     receives: ['mesh-*'],

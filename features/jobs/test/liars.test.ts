@@ -28,7 +28,7 @@ const greetingFor = (queue: string) => ({
 })
 
 function allow(policyFile: string, resource: string): void {
-  const member = `sends = ["*"]\nreceives = ["*"]\nresources = ["${resource}"]`
+  const member = `sends = ["*", "myelin-job-work"]\nreceives = ["*"]\nresources = ["${resource}"]`
   writeFileSync(policyFile, `[roles.member]\n${member}\n`)
 }
 

@@ -69,17 +69,12 @@ test('an agent that lives for one command cancels the jobs of a removed peer, an
   assert.equal((await (await agent.jobs.get(id)).status()).state, 'cancelled')
 })
 
-test('a worker that does not share stacks sends only the message', async (t) => {
-  const { jobs } = await scene(t).boot('solo', { jobs: { sharesStacks: false } })
-  jobs.work('q', () => Promise.reject(new Error('no paper', { cause: new Error('tray 2') })))
-  const job = await jobs.submit('q', 0, { attempts: 1 })
-  await assert.rejects(job.result(), { message: /no paper$/ })
-  assert.equal((await job.status()).stack, undefined)
-})
-
 test('the error body of an API keeps its status and message, and nothing else', () => {
   const cause = { status: 401, error: { message: 'bad key' }, headers: { authorization: 'secret' } }
-  assert.equal(detailsOf(new Error('no answer', { cause })).error, 'no answer: 401 bad key')
+  assert.equal(
+    detailsOf(new Error('no answer', { cause })).error,
+    'no answer; caused by 401 bad key',
+  )
 })
 
 test('an answer from the dashboard signs the question that the page has shown', async (t) => {

@@ -7,6 +7,7 @@ import { silentLogger } from '@myelin/base'
 import { aborted, reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { openShop } from '@myelin/fixtures/jobs/shop-scene'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
+import { defaultPolicy, type RoleRules } from '@myelin/guard'
 import { eventually } from '@myelin/testkit'
 import { PeerBackend } from '../src/feature/peer-backend.ts'
 import { LocalBackend } from '../src/keeper/local-backend.ts'
@@ -40,7 +41,7 @@ test(
   async (t) => {
     const { boot, guestOf } = scene(t)
     const policy = {
-      member: { sends: ['*'], receives: ['*'] },
+      member: defaultPolicy.member as RoleRules,
       manager: { sends: ['myelin-job-submit', 'myelin-job-manage'], receives: [] },
       client: { sends: ['myelin-job-submit'], receives: [] },
     }

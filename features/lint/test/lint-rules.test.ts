@@ -183,10 +183,15 @@ test('settings that undo each other are found', slow, async () => {
   const keyed = [...rekor, 'audit.rekorKeyFile = "rekor.pem"']
   const visits = ['credentials.accept = ["real-time"]']
   for (const [rule, lines, status] of [
-    ['attestation-bypass', attested, 'failed'],
+    ['attestation-bypass', [...attested, 'certificates.roles = ["member"]'], 'failed'],
+    [
+      'attestation-bypass',
+      ['certificates.attestedRoles = ["member"]', attested[1] ?? ''],
+      'failed',
+    ],
     ['attestation-bypass', narrow, 'passed'],
     ['attestation-bypass', [...narrow, 'mesh.admission = "accept"'], 'failed'],
-    ['attestation-bypass', [...narrow, ...visits], 'failed'],
+    ['attestation-bypass', [...narrow, ...visits, 'credentials.roles = ["member"]'], 'failed'],
     ['anchor-unverified', rekor, 'failed'],
     ['anchor-unverified', keyed, 'passed'],
     ['anchor-unverified', [...keyed, 'audit.timestampUrl = "http://time.example"'], 'failed'],

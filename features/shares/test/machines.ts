@@ -19,7 +19,8 @@ export async function pair(environment = {}) {
   for (const one of [ann, bob])
     await one.ok('init', '--name', one.name, '--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`)
   await ann.up()
-  await bob.ok('join', (await ann.ok('invite')).trim())
+  const role = ['--role', 'member']
+  await bob.ok('join', (await ann.ok('invite', ...role)).trim(), ...role)
   return {
     ann,
     bob,

@@ -147,7 +147,7 @@ export class Fleet {
       tracer: noTracer,
       admission: new Admission(clock),
       waits: new ChildWaits(clock),
-      sharesStacks: false,
+      sharesStacks: () => false,
       random,
       mayAnswer: async (_, { sender }) => sender === this.#keeper,
       handler: (job) => (host.isUp ? handler(job, process) : new Promise(() => {})),

@@ -71,6 +71,14 @@ export function describeError(error: unknown): string {
   return String(error)
 }
 
+/** Stands between the message of a stored error and each of its causes, in every language. */
+export const causeSeparator = '; caused by '
+
+/** What an outsider gets of the text of a stored error. */
+export function withoutCauses(error: string): string {
+  return error.split(causeSeparator, 1)[0] as string
+}
+
 /** The mailbox works again by itself when its disk does, or when another process lets go of it. */
 export function isMailboxAway(error: unknown): boolean {
   if (!(error instanceof MyelinError)) return false

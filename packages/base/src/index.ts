@@ -37,11 +37,13 @@ export {
   assertLimits,
   BaseError,
   type BaseErrorCode,
+  causeSeparator,
   describeError,
   type ErrorDetails,
   type ErrorKind,
   isMailboxAway,
   MyelinError,
+  withoutCauses,
 } from './errors.ts'
 export { type HttpHostOptions, isHttpHostOurs, misdirectedStatus } from './http-host.ts'
 export { inspectCustom } from './inspect-custom.ts'

@@ -6,7 +6,7 @@ import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
 import { type CloseOptions, Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
-import type { AgentId } from '@myelin/identity'
+import { type AgentId, rolesOr } from '@myelin/identity'
 import { Resumptions, type SessionEnvironment, sessionEnvironment } from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
@@ -19,7 +19,7 @@ import { OwnRecord } from './own-record.ts'
 /** An agent to trust from the start. */
 export interface TrustedPeer {
   readonly agent: AgentId
-  /** `member` by default: may send and receive everything. */
+  /** `peer` by default: messages, streams and mail. */
   readonly roles?: readonly string[]
 }
 
@@ -135,8 +135,8 @@ async function openParts(
   const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
   const { keys, trust } = home
-  for (const { agent, roles = ['member'] } of options.trust ?? [])
-    await trust.add({ agent, roles, source: 'manual', addedMs: clock.wallMs() })
+  for (const { agent, roles } of options.trust ?? [])
+    await trust.add({ agent, ...rolesOr(roles, trust.get(agent)), addedMs: clock.wallMs() })
   const record = await OwnRecord.open({ keys, name, clock })
   ends.push(() => record[Symbol.dispose]())
   const types = builtInMessageTypes()

@@ -4,13 +4,13 @@
 import type { Clock, Store } from '@myelin/base'
 import { checkOptions, is, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
-import { type AgentId, decodeJoinToken, type TrustStore } from '@myelin/identity'
+import { type AgentId, decodeJoinToken, issuerEntry, type TrustStore } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import { BrowserError } from './errors.ts'
 import { rememberPeer } from './home/joined-peers.ts'
 
 export interface JoinOptions {
-  /** What the issuer may do here. By default one that is trusted already keeps its roles, and any other is a `member`. */
+  /** What the issuer may do here. By default it is a `peer`, or the counterpart of the role in the token. */
   readonly roles?: readonly string[]
   readonly signal?: AbortSignal | undefined
 }
@@ -39,14 +39,9 @@ export async function join(
   const addresses = decoded.value.addresses.filter((address) => transport.handles(address))
   if (addresses.length === 0) throw unusable(`its agent has no address for ${listenAdvice}`)
   const before = trust.get(issuer)
-  const usual = {
-    agent: issuer,
-    roles: ['member'],
-    source: 'token',
-    addedMs: clock.wallMs(),
-  } as const
+  const entry = issuerEntry(before, decoded.value, { named: roles, nowMs: clock.wallMs() })
   // Also an entry that stays is written: that ends an open session, so the token is shown and spent.
-  await trust.add({ ...(before ?? usual), ...(roles && { roles, source: 'token' }) })
+  await trust.add(entry)
   fabric.learn({ agent: issuer, addresses, staticKey })
   try {
     await fabric.connect(issuer, { token: secret, signal })

@@ -128,3 +128,7 @@ export const checkOptions: OptionCheck = optionCheck(
 export function hiddenError(message: string): FabricError {
   return new FabricError('FABRIC_HIDDEN', message, { kind: 'usage' })
 }
+
+/** For a refusal that travels as a number, and so cannot name the missing role. */
+export const roleHint =
+  '; at the peer, the log names the missing role, and "myelin trust add AGENT --add-role ROLE" grants it'

@@ -233,6 +233,7 @@ export {
   type WorkLoopOptions,
   workLoop,
 } from './tasks/coordinator-client.ts'
+export { refuseDispatcher } from './tasks/dispatchers.ts'
 export { type BoardCounts, type ReportVerdict, TaskBoard } from './tasks/task-board.ts'
 export { type GapListener, type Gaps, withGap } from './topics/gaps.ts'
 export type {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MailWorld } from '@myelin/fixtures/mail/mail-world'
+import { roleHint } from '../src/errors.ts'
 import { mailEpochsMax, mailHeldMax, mailRefusalsMax } from '../src/mailbox/limits.ts'
 import type { Mail } from '../src/mailbox/ports.ts'
 import { openReceipts } from '../src/mailbox/receipts.ts'
@@ -26,7 +27,7 @@ test('refused mail is never confirmed, however many refusals its sender has miss
   assert.equal(bob.store.notes('refused/').size, mailRefusalsMax + mailHeldMax)
   await clock.advance(60_000)
   await Promise.all(sent)
-  assert.deepEqual([...outcomes], ['the recipient refused the mail: forbidden'])
+  assert.deepEqual([...outcomes], [`the recipient refused the mail: forbidden${roleHint}`])
 })
 
 test('confirmed mail that waits for its turn enters the inbox when its series is forgotten', async () => {

@@ -7,6 +7,7 @@ import { type AgentId, type CapabilityMask, capabilityText } from '@myelin/ident
 import { wholeTypeOf } from '@myelin/wire/values'
 import type { Allowance } from './allowance.ts'
 import { verdictsCachedMax } from './limits.ts'
+import { missingRole } from './policy/missing-role.ts'
 import type { Direction } from './policy/policy.ts'
 import type { Grant, Right, Rulebook, TypeVerdict } from './rulebook.ts'
 import type { SecurityLog } from './security-log.ts'
@@ -174,6 +175,22 @@ export class Gate {
     return verdict === 'allowed' ? verdict : this.#refuse(verdict, 'receives', type)
   }
 
+  /** Whether `outgoing` would allow the type. Nothing is counted or logged. */
+  mayReceive(type: string): boolean {
+    return !this.#isExpired() && this.#ruling('receives', type).verdict === 'allowed'
+  }
+
+  /**
+   * Names the role that the peer lacks for a refused message, and the command that grants it.
+   * `audience` is the direction of `mayBeTold`. Undefined if the refusal has another cause.
+   */
+  missingRole(way: Direction | 'audience', type: string, resource?: string): string | undefined {
+    const { agent, grant } = this.#peer
+    const message = { agent, roles: grant.roles, way, type: wholeTypeOf(type), resource }
+    const required = this.#parts.book.required(type)
+    return missingRole(this.#parts.book.rules.policy, { ...message, required })
+  }
+
   /**
    * Whether the peer may get a message that is not addressed to it: a publication, a broadcast, or
    * news of the network. A refusal is not logged, because the peer has done nothing.
@@ -183,12 +200,12 @@ export class Gate {
     const known = this.#tellings?.get(type)?.get(resource)
     if (known !== undefined) return known
     if (this.#aboutsCount >= verdictsCachedMax) this.#forgetAbouts()
-    const verdict = this.#parts.book.judge(this.#audienceRights, 'receives', type, resource)
+    const isAllowed = this.#parts.book.tells(this.#audienceRights, type, resource)
     this.#tellings ??= new Map()
     const ofType = this.#tellings.get(type) ?? new Map<string | undefined, boolean>()
-    this.#tellings.set(type, ofType.set(resource, verdict === 'allowed'))
+    this.#tellings.set(type, ofType.set(resource, isAllowed))
     this.#aboutsCount += 1
-    return verdict === 'allowed'
+    return isAllowed
   }
 
   /**
@@ -301,7 +318,14 @@ export class Gate {
     const needs = () =>
       `needs ${capabilityText(book.required(type))}, has ${capabilityText(this.capabilities)}`
     const detail = verdict === 'incapable' ? `${about} ${needs()}` : about
-    log.record({ kind, severity: 'warning', agent: this.#peer.agent, detail })
+    const hint = verdict === 'expired' ? undefined : this.missingRole(direction, type, resource)
+    log.record({
+      kind,
+      severity: 'warning',
+      agent: this.#peer.agent,
+      detail,
+      ...(hint && { hint }),
+    })
     return verdict
   }
 }

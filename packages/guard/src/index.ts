@@ -38,6 +38,7 @@ export {
   type Voucher,
 } from './judgement.ts'
 export { accessTokenBytesMax, defaultRates } from './limits.ts'
+export { defaultPolicy } from './policy/default-policy.ts'
 export {
   NetworkList,
   type Networks,
@@ -45,7 +46,7 @@ export {
   networkProblem,
   parseNetwork,
 } from './policy/network-list.ts'
-export { allows, checkPolicy, defaultPolicy, type Policy, type RoleRules } from './policy/policy.ts'
+export { allows, checkPolicy, type Policy, type RoleRules } from './policy/policy.ts'
 export { type PolicyFault, type ReadPolicy, readPolicyDocument } from './policy/policy-document.ts'
 export type { AccessRequest, PolicyEngine } from './policy/policy-engine.ts'
 export { neuralCapabilities, type TypeRegister } from './policy/required-capabilities.ts'

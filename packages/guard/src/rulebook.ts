@@ -12,7 +12,16 @@ import {
 import { wholeTypeOf } from '@myelin/wire/values'
 import { NetworkList } from './policy/network-list.ts'
 import { isMeshType, isNetworkPattern, isNetworkType } from './policy/network-types.ts'
-import { allows, checkPolicy, type Direction, maskOf, matches, ruleOf } from './policy/policy.ts'
+import {
+  allows,
+  audienceRoles,
+  checkPolicy,
+  type Direction,
+  maskOf,
+  matches,
+  reachesResource,
+  ruleOf,
+} from './policy/policy.ts'
 import { requiredCapabilities, type TypeRegister } from './policy/required-capabilities.ts'
 import type { Rules } from './policy/rules.ts'
 import { Restraints } from './response/restraints.ts'
@@ -157,6 +166,16 @@ export class Rulebook {
       : 'incapable'
   }
 
+  /** Whether the rights let a peer get a message that no program has addressed to it. */
+  tells(rights: readonly Right[], type: string, resource?: string): boolean {
+    const narrowed = (right: Right): Right => ({
+      ...right,
+      roles: audienceRoles(this.#rules.policy, right.roles, type),
+      lender: right.lender && narrowed(right.lender),
+    })
+    return this.judge(rights.map(narrowed), 'receives', type, resource) === 'allowed'
+  }
+
   /** Whether the rights let a peer send anything about a resource, or about one that begins with `prefix*`. */
   reaches(rights: readonly Right[], pattern: string): boolean {
     return rights.some((right) =>
@@ -190,8 +209,9 @@ export class Rulebook {
 
   #sendsAbout({ roles, within, lender }: Right, resource: string): boolean {
     const isSender = (role: string) => {
-      const { sends = [], resources = ['*'] } = ruleOf(this.#rules.policy, role) ?? {}
-      return !sends.every(isNetworkPattern) && resources.some((one) => matches(one, resource))
+      const rules = ruleOf(this.#rules.policy, role)
+      if (rules === undefined || rules.sends.every(isNetworkPattern)) return false
+      return reachesResource(rules, 'sends', resource)
     }
     if (!coversResource(within, resource) || !roles.some(isSender)) return false
     return lender === undefined || this.#sendsAbout(lender, resource)

@@ -23,6 +23,8 @@ export interface SecurityEvent {
   readonly reason?: string | undefined
   /** Further information, such as the message type or the address. */
   readonly detail?: string | undefined
+  /** What an operator can do if the refusal was not intended. */
+  readonly hint?: string | undefined
 }
 
 /** An event with its time. */
@@ -80,9 +82,10 @@ export class SecurityLog {
     const recorded = { ...event, atMs: this.#clock.wallMs() }
     this.#recent.push(recorded)
     if (!this.#isLogged(event)) return
-    const { kind, severity, agent, reason, detail } = event
+    const { kind, severity, agent, reason, detail, hint } = event
     const why = reason === undefined ? {} : { reason }
-    this.#logger.log(levels[severity], 'security', { kind, severity, agent, ...why, detail })
+    const fields = { kind, severity, agent, ...why, detail, ...(hint && { mend: hint }) }
+    this.#logger.log(levels[severity], 'security', fields)
     for (const reader of this.#readers) reader(recorded)
   }
 

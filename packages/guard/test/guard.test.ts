@@ -53,7 +53,13 @@ test('a gate refuses by type, then by rate, and counts each refusal', () => {
   assert.deepEqual(lines[0], [
     'warn',
     'security',
-    { kind: 'message-forbidden', severity: 'warning', agent, detail: 'neural-update' },
+    {
+      kind: 'message-forbidden',
+      severity: 'warning',
+      agent,
+      detail: 'neural-update',
+      mend: 'no role of the policy allows that; name it in "sends"',
+    },
   ])
 })
 

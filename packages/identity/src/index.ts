@@ -118,6 +118,7 @@ export {
 } from './peer-record.ts'
 export { type DocumentForm, SharedDocument } from './shared-document.ts'
 export { statementBytes, verifyStatement } from './statement.ts'
+export { peerRole } from './trust/default-roles.ts'
 export {
   decodeJoinToken,
   encodeJoinToken,
@@ -127,14 +128,18 @@ export {
   type JoinTokenFault,
   type Redeemed,
   type RedeemFault,
+  type TokenRights,
 } from './trust/join-token.ts'
 export { MeshKey, type MeshKeyFault } from './trust/mesh-key.ts'
 export type { MeshMembership, MeshPassFault } from './trust/mesh-pass.ts'
+export { holderEntry, issuerEntry, rolesOr } from './trust/new-entries.ts'
 export { decodeTokenText, encodeTokenText, type TokenTextFault } from './trust/token-text.ts'
 export {
+  hasFixedRoles,
   isOnlyRelay,
   type TrustChange,
   type TrustEntry,
   TrustStore,
   type TrustWatcher,
+  trustForm,
 } from './trust/trust-store.ts'

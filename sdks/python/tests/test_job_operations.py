@@ -57,10 +57,11 @@ class Operations(JobCase):
         ((worker,),) = (one.workers for one in await self.jobs.queues() if one.queue == self.queue)
         self.assertEqual((worker.is_failing, worker.is_draining), (True, False))
 
-    def test_an_agent_that_shares_no_stacks_stores_only_the_message(self):
-        with myelin.sync.Agent(settings={"jobs.sharesStacks": False}) as agent:
-            agent.jobs.work(self.queue, fail)
-            job = agent.jobs.submit(self.queue, attempts=1)
+    def test_an_outsider_gets_only_the_message(self):
+        with myelin.sync.Agent(listen="/ip4/127.0.0.1/tcp/0") as keeper, myelin.sync.Agent() as worker:
+            worker.join(keeper.invite(roles=["worker"]))
+            worker.jobs.work(self.queue, fail)
+            job = keeper.jobs.submit(self.queue, attempts=1)
             self.assertRaisesRegex(myelin.MyelinError, "JOB_DEAD", job.result)
             self.assertEqual((job.status().error, job.status().stack), ("RuntimeError: no answer", None))
 

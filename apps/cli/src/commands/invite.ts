@@ -12,6 +12,7 @@ export const invite = defineCommand({
   summary: 'Create a join token that lets one new agent in.',
   details: [
     'The token on the standard output is a secret, so send it over a channel that you trust. It lets in one agent, and is valid for a day unless you set --lifetime.',
+    'A peer may send messages, streams and mail, and submit jobs of its own. Only a member may do everything.',
     'With --swarm, the new agent and all others that were invited with --swarm also meet each other. Without it, the new agent meets only this one.',
     'The token holds the addresses of this agent. If the agent is not running, give --address, or set listen to a fixed address and port.',
   ],
@@ -21,7 +22,8 @@ export const invite = defineCommand({
       short: 'r',
       value: 'ROLE',
       repeats: true,
-      describes: 'Role of the new agent, which says what it may do (default member).',
+      describes:
+        'Role of the new agent: peer (default), worker, approver, subscriber, member or another.',
     },
     address: {
       kind: 'text',

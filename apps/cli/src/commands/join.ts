@@ -28,7 +28,7 @@ export const join = defineCommand({
       value: 'ROLE',
       repeats: true,
       describes:
-        'Role of the inviting agent here, which says what it may do (default: the role that it has, or member).',
+        'Role of the inviting agent here, which says what it may do (default: peer, or the counterpart of the role in the token).',
     },
     ...timeoutOption,
     ...agentOptions,

@@ -18,9 +18,10 @@ test('a cluster keeps its values when its leader is killed', { tags: ['slow'] },
   await using running = new AsyncDisposableStack()
   const all = await startMembers(root, names, running)
   const [alice, bob, carol] = all as [Member, Member, Member]
-  await bob.ok('join', (await alice.json('invite')).token)
-  await carol.ok('join', (await alice.json('invite')).token)
-  await carol.ok('join', (await bob.json('invite')).token)
+  const role = ['--role', 'member']
+  await bob.ok('join', (await alice.json('invite', ...role)).token, ...role)
+  await carol.ok('join', (await alice.json('invite', ...role)).token, ...role)
+  await carol.ok('join', (await bob.json('invite', ...role)).token, ...role)
 
   // Without a cluster, people can still vote, by gossip.
   const asked = alice.json(

@@ -17,7 +17,7 @@ export const credentialSettings = group(
       itemsMin: 0,
     },
     roles: texts('Roles whose types, resources and rates limit visitors further.', {
-      default: ['member'],
+      default: ['certified'],
       itemsMax: 16,
     }),
     visitsMax: integer('Number of visits at once.', {

@@ -64,8 +64,6 @@ export function loadDomainSettings(
     'session.timestampWindowMs': String(core.configuration.session.timestampWindowMs),
     // The measured order tells of the processor.
     'session.cipherOrder': 'listed',
-    // A stack has the paths of the machine.
-    'jobs.sharesStacks': 'false',
   }
   const code = Object.fromEntries(
     domainSettings.map((name) => [name, Reflect.get(options, name) ?? undefined]),

@@ -78,8 +78,9 @@ test('a caller gets what its domain publishes only while the domain trusts it', 
   assert.deepEqual(await tell(), [])
   const toShop = ann.topics.publish('orders', 1, { type: 'json' })
   await assert.rejects(complete(toShop, 'the publication'), { code: 'FABRIC_NO_SUBSCRIBER' })
-  // The same role as before, so the session stays.
-  await complete(shop.agent.trust.add({ ...entry, agent: ann.id, roles: ['guest'] }), 'trust')
+  const roles = ['subscriber', 'publisher']
+  await complete(shop.agent.trust.add({ ...entry, agent: ann.id, roles }), 'trust')
+  await wait()
   assert.deepEqual(await tell(), ['prices', 'json'])
   assert.equal((await complete(ann.topics.publish('orders', 1, anyway), 'it')).delivered, 1)
 })

@@ -46,10 +46,10 @@ test('a domain has the settings of its options and its file, and one of its host
   const session = { timestampWindowMs: 123_000, heartbeatIntervalMs: 4_321 }
   await using host = await createAgent({ home, session })
   const shop = await host.network.dark.open({ name: 'shop', limits: { sessionsMax: 9 } })
-  const { limits, session: own, jobs } = shop.agent.configuration
+  const { limits, session: own } = shop.agent.configuration
   assert.deepEqual([limits.sessionsMax, limits.handshakesPendingMax], [9, 8])
   assert.deepEqual([own.timestampWindowMs, own.heartbeatIntervalMs], [123_000, 30_000])
-  assert.deepEqual([own.cipherOrder, jobs.sharesStacks], ['listed', false])
+  assert.equal(own.cipherOrder, 'listed')
 })
 
 test('settings that lead out of a domain are refused by name', async (t) => {

@@ -360,7 +360,7 @@ export class BrokerSource implements JobSource, Member {
       admits: (agent, isAllowed) => exchange.admits(agent, isAllowed),
       standingOf: async (_, agent) => {
         const { queue } = this.#consumer
-        const deed = { agent, right: 'manage', queue, atMs: submittedMs(run.id) } as const
+        const deed = { agent, right: 'approve', queue, atMs: submittedMs(run.id) } as const
         return (await rights.allows(deed, assignment.submitter)) ? 'manager' : 'unknown'
       },
     })

@@ -5,8 +5,8 @@ import type { AgentId } from '@myelin/identity'
 import type { CredentialExchange } from './credential-exchange.ts'
 import type { PeerLists } from './peer-lists.ts'
 
-/** To have this agent run jobs, to deliver results, and to manage a queue. */
-export type Right = 'give' | 'work' | 'manage'
+/** To have this agent run jobs, to deliver results, to answer the jobs of others, and to manage a queue. */
+export type Right = 'give' | 'work' | 'approve' | 'manage'
 
 export interface Deed {
   readonly agent: AgentId

@@ -9,7 +9,7 @@ import { ListWait } from '../brokers/list-wait.ts'
 import { submittedMs } from '../job-rules.ts'
 import type { SenderFacts } from '../journal.ts'
 import type { JobsHost } from './host.ts'
-import { allows, mayAnswer, mayManageAs } from './rights.ts'
+import { allows, isGranted, mayAnswer } from './rights.ts'
 
 /** What a sender has shown to this agent, or for the agent itself what it would show. */
 export function credentialsOf({ fabric, core }: JobsHost, agent: AgentId): SenderFacts {
@@ -33,7 +33,8 @@ export class AnswerRights {
     // A broker has the certificates of all agents, and no keeper that has admitted the sender.
     const isAtKeeper = lease.admits === undefined
     const wasAdmitted = wasTaken || isAtKeeper
-    const hasRight = (): boolean => mayAnswer(host, queue, { sender, isNamed, wasAdmitted, id })
+    const answer = { sender, isNamed, wasAdmitted, id, isInBroker: !isAtKeeper }
+    const hasRight = (): boolean => mayAnswer(host, queue, answer)
     const needsCertificate = !host.core.credentials.knows(sender) || !hasRight()
     if (isAtKeeper && certificate && needsCertificate && !(await this.#learn(sender, certificate)))
       return false
@@ -41,9 +42,9 @@ export class AnswerRights {
     if (isNamed) return false
     const atMs = wasAdmitted ? submittedMs(id) : host.clock.wallMs()
     const isMember = (): boolean =>
-      mayManageAs(pass && host.core.past.gateByPass(sender, pass, atMs), queue)
+      isGranted(pass && host.core.past.gateByPass(sender, pass, atMs), { right: 'approve', queue })
     const hasPass = isMember() && (await admits(sender, isMember))
-    if (!hasPass && !wasTaken) return false
+    if (!hasPass && !wasAdmitted) return false
     const standing = await lease.standingOf?.(sender)
     if (hasPass) return standing !== 'shut'
     return standing === 'manager' && (!isAtKeeper || this.#mayVouch(lease.from, sender, queue))
@@ -66,8 +67,8 @@ export class AnswerRights {
   #mayVouch(keeper: AgentId, sender: AgentId, queue: string): boolean {
     const host = this.#host
     const roles = host.core.past.rolesOf(keeper)
-    if (roles === undefined || !allows(host, { agent: keeper, right: 'manage', queue }))
+    if (roles === undefined || !allows(host, { agent: keeper, right: 'approve', queue }))
       return false
-    return mayManageAs(host.core.past.gateWithRoles(sender, roles), queue)
+    return isGranted(host.core.past.gateWithRoles(sender, roles), { right: 'approve', queue })
   }
 }

@@ -10,7 +10,7 @@ import type { Keeper } from '../keeper/keeper.ts'
 import { calledPeersMax } from '../limits.ts'
 import type { QueueWorker } from '../worker.ts'
 import type { JobsHost } from './host.ts'
-import { callType, resourceOf, workType } from './names.ts'
+import { callType, resourceOf, workerHint, workType } from './names.ts'
 import { PeerSource } from './peer-source.ts'
 
 /** How often a keeper looks for workers while jobs wait, in ms. */
@@ -131,7 +131,8 @@ export class WorkerSearch implements Disposable {
     this.#round += 1
     const isLate = backoffBoundMs(this.#round, searchMs) === searchMs.maxMs
     for (const queue of isLate ? unserved : [])
-      if (!this.#unserved.has(queue)) logger.log('warn', 'jobs-without-worker', { queue })
+      if (!this.#unserved.has(queue))
+        logger.log('warn', 'jobs-without-worker', { queue, mend: workerHint })
     this.#unserved = new Set(isLate ? unserved : [])
     // A pause after the last search keeps a busy queue from being announced with each job.
     const goesOn = queues.length > 0 || this.#round === 1

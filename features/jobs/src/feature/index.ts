@@ -10,6 +10,8 @@ import type { AttachedJobs } from './attached/attached-jobs.ts'
 import type { JobsCore, WorkHost } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
 import {
+  approveType,
+  brokerType,
   callType,
   isBrokerAddress,
   jobsFile,
@@ -89,7 +91,7 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   forOneCall: (given) => ({ jobs: { ...given.jobs, servesPeers: false } }),
   variables: jobVariables,
   messageTypes: [callType],
-  reservedTypes: [submitType, workType, manageType],
+  reservedTypes: [submitType, workType, manageType, approveType, brokerType],
   stores: [{ path: jobsFile, writers: 'own lock', save: 'copy', restore: 'goes on' }],
   restore: async (restoring) =>
     restoring.names.includes(jobsFile)

@@ -9,6 +9,7 @@ import { deletionAdvice } from '../keeper/reopening-store.ts'
 import type { Overview, QueueLoad } from '../overview.ts'
 import { isChangedCode } from '../steps/journal-fit.ts'
 import type { QueueWorker } from '../worker.ts'
+import { workerHint } from './names.ts'
 import type { Workers } from './workers.ts'
 
 /** The share of `jobs.bytesMax` from which the store counts as nearly full. */
@@ -83,11 +84,7 @@ function* queueWarnings(
   }
   const unserved = waitingIn(({ workers }) => workers.every(({ isDraining }) => isDraining))
   if (unserved !== '')
-    yield warning(
-      'workers',
-      `jobs wait without a worker in ${unserved}`,
-      'start a worker for the queue, or check its name',
-    )
+    yield warning('workers', `jobs wait without a worker in ${unserved}`, workerHint)
   const paused = waitingIn(({ isPaused }) => isPaused)
   if (paused !== '')
     yield warning(

@@ -5,7 +5,7 @@ import type { JobStatus, Page, PageQuery } from '../backend.ts'
 import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
 import { bytesOf } from '../job-rules.ts'
 import type { JournalEntry } from '../journal.ts'
-import type { Caller } from '../keeper/caller.ts'
+import { type Caller, missingRight } from '../keeper/caller.ts'
 import type { WorkerLink } from '../keeper/dispatcher.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { keeperWasAway, type Loss, type Registration, workerLost } from '../keeper/leases.ts'
@@ -18,9 +18,9 @@ import { PageChains } from '../rpc/page-chains.ts'
 import type { Greeting } from '../rpc/records.ts'
 import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
-import { manageType, resourceOf, submitType, workType } from './names.ts'
+import { approveType, manageType, resourceOf, submitType, workType } from './names.ts'
 import { transitOf, wideAreaBytesFrom } from './peer-transit.ts'
-import { allows } from './rights.ts'
+import { allows, isInsider } from './rights.ts'
 
 export interface KeeperServerParts {
   readonly host: JobsHost
@@ -60,13 +60,13 @@ export class KeeperServer {
 
   #serveSubmitter(rpc: RpcStream, agent: AgentId): void {
     const { backend } = this.#parts
-    const reach = (queue: string) =>
-      !this.#may(agent, submitType, queue)
-        ? 'none'
-        : this.#may(agent, manageType, queue)
-          ? 'all'
-          : 'own'
-    const caller: Caller = { agent, reach }
+    const reach: Caller['reach'] = (queue) => {
+      if (!this.#may(agent, submitType, queue)) return 'none'
+      if (this.#may(agent, manageType, queue)) return 'all'
+      return this.#may(agent, approveType, queue) ? 'answers' : 'own'
+    }
+    const seesCauses = (queue: string): boolean => isInsider(this.#parts.host, { agent, queue })
+    const caller: Caller = { agent, reach, seesCauses }
     const shown = <Job extends Traced>(job: Job): Job => this.#shownTo(agent, job)
     const keeperOf = (id: string) => {
       const keeper = backend.openIfUsed()
@@ -141,7 +141,7 @@ export class KeeperServer {
     }
     rpc.serve(workerCalls.serve, (greeting) => {
       if (serving !== undefined) throw jobError('JOB_PROTOCOL', 'a line serves one worker')
-      if (!this.#may(agent, workType, greeting.queue)) throw notWorker(greeting.queue)
+      if (!this.#may(agent, workType, greeting.queue)) throw notWorker(agent, greeting.queue)
       const keeper = greeting.insists ? backend.open() : backend.openIfUsed()
       if (keeper === undefined) return void this.#parts.declined(agent)
       const link = this.#linkOf(rpc, agent, greeting)
@@ -180,13 +180,13 @@ export class KeeperServer {
     })
     rpc.serve(workerCalls.takeStart, (query) => {
       const { keeper, link } = served()
-      if (!this.#may(agent, workType, query.limit)) throw notWorker(query.limit)
+      if (!this.#may(agent, workType, query.limit)) throw notWorker(agent, query.limit)
       return keeper.journals.takeStart(link, query)
     })
     rpc.serve(workerCalls.standing, (sender) => {
       const { queue } = served().link
       if (host.judge.isShut(sender)) return 'shut'
-      return allows(host, { agent: sender, right: 'manage', queue, atMs: 0 })
+      return allows(host, { agent: sender, right: 'approve', queue, atMs: 0 })
         ? 'manager'
         : 'unknown'
     })
@@ -223,7 +223,7 @@ export class KeeperServer {
       canReplay: rpc.version >= 3,
       transit: () => transitOf(this.#parts.host, agent, rpc),
       mayWork: () => {
-        if (!this.#may(agent, workType, queue)) rpc.close(notWorker(queue))
+        if (!this.#may(agent, workType, queue)) rpc.close(notWorker(agent, queue))
         return !rpc.isEnded
       },
       give: (assignment) => {
@@ -283,9 +283,6 @@ function waitEnded(): JobError {
   return jobError('JOB_UNREACHABLE', 'the wait has ended')
 }
 
-function notWorker(queue: string): JobError {
-  return jobError(
-    'JOB_FORBIDDEN',
-    `no role of this agent at the keeper allows "${workType}" about "${resourceOf(queue)}"`,
-  )
+function notWorker(agent: AgentId, queue: string): JobError {
+  return missingRight({ agent, right: 'work', queue })
 }

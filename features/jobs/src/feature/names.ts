@@ -6,8 +6,15 @@ export const submitType = 'myelin-job-submit'
 export const workType = 'myelin-job-work'
 /** A right without a message: to see and change the jobs of other submitters. */
 export const manageType = 'myelin-job-manage'
+/** A right without a message: to see the jobs of other submitters, and to answer them. */
+export const approveType = 'myelin-job-approve'
+/** A right without a message: to do everything in a broker, whose key the peer needs too. */
+export const brokerType = 'myelin-job-broker'
 /** Tells workers that an agent has jobs. */
 export const callType = 'mesh-jobs'
+
+export const workerHint =
+  'start a worker for the queue, or check its name; for one on another agent, run "myelin trust add WORKER --add-role worker" here, and "myelin trust add KEEPER --add-role dispatcher" there'
 
 export const jobsFile = 'jobs.sqlite'
 

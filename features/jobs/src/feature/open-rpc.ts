@@ -4,6 +4,7 @@ import { describeError, MyelinError } from '@myelin/base'
 import { failureOfNumber } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { hasCode, jobError } from '../errors.ts'
+import { missingRight, type Right } from '../keeper/caller.ts'
 import { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 
@@ -24,12 +25,11 @@ export async function openRpc(host: JobsHost, keeper: AgentId, type: string): Pr
 }
 
 /** The error of a stream that its peer has refused to open. Any other error stays as it is. */
-export function explained(error: unknown, keeper: AgentId, type: string): unknown {
+export function explained(error: unknown, keeper: AgentId, wanted: Right): unknown {
   if (!hasCode(error, 'JOB_UNREACHABLE')) return error
   const { remoteCode = 0 } = (error.cause ?? {}) as { readonly remoteCode?: number }
   const refusal = failureOfNumber(remoteCode)
-  if (forbidding.test(refusal))
-    return jobError('JOB_FORBIDDEN', `no role of this agent at ${keeper} allows "${type}"`)
+  if (forbidding.test(refusal)) return missingRight(wanted)
   if (refusal !== 'FABRIC_NO_HANDLER') return error
   return jobError('JOB_PROTOCOL', `${keeper} cannot keep jobs; it needs Myelin 0.2 on Node.js`)
 }

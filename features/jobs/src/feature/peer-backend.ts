@@ -168,7 +168,7 @@ export class PeerBackend implements ManagedBackend {
       if (queue !== undefined) this.#requireKeeps(queue)
       return await rpc.call(call, params, signal)
     } catch (error) {
-      throw explained(error, this.#keeper, submitType)
+      throw this.#explained(error)
     }
   }
 
@@ -176,8 +176,12 @@ export class PeerBackend implements ManagedBackend {
     if (this.#owner.isClosed()) throw closed('agent')
     this.#isUsed = true
     if (this.#rpc?.isEnded !== false) this.#opening ??= this.#open()
-    const explain = (error: unknown) => Promise.reject(explained(error, this.#keeper, submitType))
+    const explain = (error: unknown) => Promise.reject(this.#explained(error))
     return this.#opening?.catch(explain) ?? (this.#rpc as RpcStream)
+  }
+
+  #explained(error: unknown): unknown {
+    return explained(error, this.#keeper, { agent: this.#host.fabric.id, right: 'submit' })
   }
 
   /** The stream was allowed by its type alone. Without a gate, its session has ended. */

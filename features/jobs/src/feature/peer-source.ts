@@ -125,7 +125,11 @@ export class PeerSource implements JobSource {
       const pauseMs = await this.#serve().then(
         // A peer without jobs says when it has some.
         () => Number.POSITIVE_INFINITY,
-        (error: unknown) => this.#failed(explained(error, keeper, workType), round),
+        (error: unknown) =>
+          this.#failed(
+            explained(error, keeper, { agent: this.#parts.host.fabric.id, right: 'work' }),
+            round,
+          ),
       )
       this.#announcing.resolve()
       if (host.clock.monotonicMs() - startMs > pausesMs.keeper) round = 0

@@ -136,13 +136,10 @@ export class ProgramWorker {
   }
 
   async *#handle(job: RunningJob, door: Door): AsyncGenerator<unknown, unknown> {
-    // Only the program can tell the message of an error from those of its causes.
-    const { sharesStacks } = this.#call.host.settings.jobs
     const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
     const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
     const terms = {
       stackSeparator,
-      sharesStacks,
       canBeLive: true,
       canBlock: true,
       takesTrace: true,
@@ -180,7 +177,7 @@ export class ProgramWorker {
   }
 
   #relay(host: RelayHost): RelayedAttempt {
-    const { clock, settings } = this.#call.host
+    const { clock } = this.#call.host
     const run = nextNumber(this.#call.host)
     const relay = new RelayedAttempt(host, {
       withdrawn: () => this.#say({ kind: 'closing', run }),
@@ -196,8 +193,7 @@ export class ProgramWorker {
     this.#runs.set(relay, (reason) => relay.abort(reason))
     this.#own.relays.set(run, relay)
     this.#wakes.set(host.lease.from, host.lease.wake)
-    const terms = { sharesStacks: settings.jobs.sharesStacks }
-    this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()), ...terms })
+    this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()) })
     return relay
   }
 

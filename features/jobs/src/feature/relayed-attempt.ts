@@ -41,7 +41,7 @@ export class RelayedAttempt implements AttemptRelay {
   }
 
   /** What the program needs of the lease. `nowMs` is by the monotonic clock. */
-  describe(nowMs: number): Omit<RelayedLease, 'kind' | 'run' | 'sharesStacks'> {
+  describe(nowMs: number): Omit<RelayedLease, 'kind' | 'run'> {
     const { lease, trace, startMs } = this.#host
     const { id, submitter, input, attempt, fence, checkpoint, parts, isOnlyAttempt, journal } =
       lease
@@ -49,6 +49,7 @@ export class RelayedAttempt implements AttemptRelay {
     return {
       assignment: { id, submitter, attempt, fence, trace, isOnlyAttempt, ...stored },
       from: lease.from,
+      sharesStacks: this.#host.sharesStacks,
       ageMs: nowMs - startMs,
       mayTrace: lease.mayTrace?.() !== false,
       hasServices: lease.services !== undefined,

@@ -2,15 +2,18 @@
 
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { Lease } from '../backend.ts'
 import type { ListedPeer } from '../brokers/peer-lists.ts'
 import type { DeedRules, Right } from '../brokers/signer-rights.ts'
 import { submittedMs } from '../job-rules.ts'
 import type { JobsHost } from './host.ts'
-import { manageType, resourceOf, submitType, workType } from './names.ts'
+import { approveType, brokerType, manageType, resourceOf, submitType, workType } from './names.ts'
 
 const grants: Readonly<Record<Right | 'submit', (gate: Gate, resource: string) => boolean>> = {
   give: (gate, resource) => gate.hears(workType, resource) === 'allowed',
   work: (gate, resource) => gate.maySend(workType, resource),
+  approve: (gate, resource) =>
+    gate.maySend(approveType, resource) || gate.maySend(manageType, resource),
   manage: (gate, resource) => gate.maySend(manageType, resource),
   submit: (gate, resource) => gate.maySend(submitType, resource),
 }
@@ -21,31 +24,55 @@ interface Claim {
   readonly queue: string
   /** With it, a certificate that has expired since this time counts too. */
   readonly atMs?: number | undefined
+  readonly isInBroker?: boolean
 }
 
 export function allows({ fabric, judge, core }: JobsHost, claim: Claim): boolean {
-  const { agent, right, queue, atMs } = claim
-  if (agent === fabric.id) return true
-  const isGranted = (gate: Gate | undefined): boolean =>
-    gate !== undefined && grants[right](gate, resourceOf(queue))
-  if (isGranted(judge.gateOf(agent))) return true
+  const { agent, atMs } = claim
+  if (agent === fabric.id || isGranted(judge.gateOf(agent), claim)) return true
   if (atMs === undefined) return false
   const past = core.past.of(agent)
-  return past?.gate !== undefined && atMs <= past.endMs && isGranted(past.gate)
+  return past?.gate !== undefined && atMs <= past.endMs && isGranted(past.gate, claim)
 }
 
-export function mayManageAs(gate: Gate | undefined, queue: string): boolean {
-  return gate !== undefined && grants.manage(gate, resourceOf(queue))
+export function isGranted(
+  gate: Gate | undefined,
+  { right, queue, isInBroker }: Pick<Claim, 'right' | 'queue' | 'isInBroker'>,
+): boolean {
+  const resource = resourceOf(queue)
+  if (gate === undefined) return false
+  return (
+    (isInBroker === true && gate.maySend(brokerType, resource)) || grants[right](gate, resource)
+  )
 }
 
+/**
+ * Whether an agent may read the causes and stacks of errors: this one, a member of its mesh, or a
+ * manager of the queue. A stack names the machine's files, so none takes an anonymous path.
+ */
+export function isInsider(host: JobsHost, claim: Omit<Claim, 'right'>): boolean {
+  const { fabric, home } = host
+  const { agent } = claim
+  if (agent === fabric.id) return true
+  if (!fabric.mayTrace(agent)) return false
+  return allows(host, { ...claim, right: 'manage' }) || home.trust.get(agent)?.source === 'mesh'
+}
+
+/** Whether an attempt stores causes and stacks. A keeper hides them from outsiders, and a broker cannot. */
+export function sharesStacks(host: JobsHost, queue: string, lease: Lease): boolean {
+  const isInBroker = lease.admits !== undefined
+  const readers = isInBroker ? [lease.from, lease.submitter] : [lease.from]
+  return readers.every((agent) => isInsider(host, { agent, queue, isInBroker }))
+}
+
+/** The rules for the signers of a broker. */
 export function deedRules(host: JobsHost): DeedRules {
   return {
-    allows: (deed) => allows(host, deed),
-    allowsWithRoles: ({ agent, right, queue }, roles) => {
-      const gate = host.core.past.gateWithRoles(agent, roles)
-      return gate !== undefined && grants[right](gate, resourceOf(queue))
-    },
-    mayManageWith: (roles) => host.guard.permits(host.fabric.id, { roles }, manageType),
+    allows: (deed) => allows(host, { ...deed, isInBroker: true }),
+    allowsWithRoles: (deed, roles) =>
+      isGranted(host.core.past.gateWithRoles(deed.agent, roles), { ...deed, isInBroker: true }),
+    mayManageWith: (roles) =>
+      [manageType, brokerType].some((type) => host.guard.permits(host.fabric.id, { roles }, type)),
   }
 }
 
@@ -74,6 +101,7 @@ interface Answer {
   readonly wasAdmitted: boolean
   /** That of the job. */
   readonly id?: string
+  readonly isInBroker?: boolean
 }
 
 /**
@@ -81,9 +109,9 @@ interface Answer {
  * With the `id` of the job, a certificate that had expired before the job was submitted gives none either.
  */
 export function mayAnswer(host: JobsHost, queue: string, answer: Answer): boolean {
-  const { sender: agent, isNamed, wasAdmitted, id } = answer
+  const { sender: agent, isNamed, wasAdmitted, id, isInBroker = false } = answer
   const atMs = wasAdmitted ? (id === undefined ? 0 : submittedMs(id)) : undefined
-  if (!isNamed) return allows(host, { agent, right: 'manage', queue, atMs })
+  if (!isNamed) return allows(host, { agent, right: 'approve', queue, atMs, isInBroker })
   if (!wasAdmitted) return host.core.admitsNamed(agent)
   return !host.judge.isShut(agent) && host.core.past.of(agent)?.refusal !== 'certificate_revoked'
 }

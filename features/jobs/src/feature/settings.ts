@@ -41,10 +41,6 @@ export const settings = {
     servesPeers: flag('Whether other agents can use the queues that this agent keeps.', {
       default: true,
     }),
-    sharesStacks: flag(
-      'Whether the workers of this agent store the causes and stack of an error with its job, where the submitter can read them.',
-      { default: true },
-    ),
     bytesMax: integer('Size of the jobs in the home at which new ones are refused.', {
       default: 8 * 2 ** 30,
       min: 2 ** 20,

@@ -16,6 +16,7 @@ import { QueueWorker } from '../worker.ts'
 import { AnswerRights } from './answer-rights.ts'
 import { KeeperSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
+import { sharesStacks } from './rights.ts'
 
 export interface WorkersParts {
   readonly host: JobsHost
@@ -114,7 +115,7 @@ export class Workers {
       admission,
       mayAnswer: (lease, query) => this.#answers.accepts(queue, lease, query),
       waits: this.waits,
-      sharesStacks: host.settings.jobs.sharesStacks,
+      sharesStacks: (lease) => sharesStacks(host, queue, lease),
       ended: (outcome, durationMs) => {
         attempts.add(1, queue, outcome)
         seconds.observe(durationMs / 1000, queue)

@@ -29,7 +29,9 @@ export function startChildren(
       // The worker chooses the input, so it gets no right from the submitter either.
       for (const role of ['submitter', 'worker'] as const) {
         const message = `no role of the job's ${role} at the keeper allows "myelin-job-submit" about "job/${queue}"`
-        if (!maySubmit(parent[role] as AgentId, queue)) throw jobError('JOB_FORBIDDEN', message)
+        const hint = `to grant it, run there: myelin trust add ${parent[role]} --add-role peer`
+        if (!maySubmit(parent[role] as AgentId, queue))
+          throw jobError('JOB_FORBIDDEN', `${message}; ${hint}`)
       }
     })
   }

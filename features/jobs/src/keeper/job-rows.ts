@@ -254,7 +254,17 @@ export class JobRows {
       .map((seq) => this.at(seq))
   }
 
-  /** The same without the names of the queues. It may have to look at every job. */
+  /** Counts the jobs of one submitter in a queue. */
+  tallyOf(queue: string, submitter: string): Record<JobState, number> {
+    const sql = `SELECT count(*) FROM job INDEXED BY job_age WHERE state = ? AND queue = ? AND submitter = ?`
+    const counts = jobStates.map((state, at) => {
+      const isEmpty = this.tallies.of(queue)[state] === 0
+      return [state, isEmpty ? 0 : this.#database.rows(sql, [at, queue, submitter])[0]?.[0]]
+    })
+    return Object.fromEntries(counts)
+  }
+
+  /** The same as `list`, without the names of the queues. It may have to look at every job. */
   scan(
     { state, limit }: Pick<JobFilter, 'state' | 'limit'>,
     beforeSeq: number,

@@ -15,9 +15,10 @@ import type {
 import { allowance, StartSpacing, withStarts } from '../rate-window.ts'
 import type { Hold } from '../rpc/records.ts'
 import { outlineOf } from '../steps/entries.ts'
+import { entryWithoutCauses } from '../steps/hidden-causes.ts'
 import { isNews } from '../steps/notes.ts'
 import { concernsAnswer } from '../steps/signed-message.ts'
-import { type Caller, findFor, heldBy, type Reporter } from './caller.ts'
+import { type Caller, findFor, heldBy, hidesCauses, type Reporter } from './caller.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { JobStates } from './job-states.ts'
 import { emptyJournal, viewOf } from './journal-state.ts'
@@ -49,7 +50,8 @@ export class JournalCalls {
     return this.#parts.store().confirm((states) => {
       const job = findFor(states, caller, id)
       const stored = states.rows.values.entries(job.seq, index)
-      const entries = detail === 'results' ? stored : stored.map(outlineOf)
+      const shown = hidesCauses(caller, job) ? stored.map(entryWithoutCauses) : stored
+      const entries = detail === 'results' ? shown : shown.map(outlineOf)
       sized?.(entries)
       return { ...viewOf(job, this.#nowMs), entries }
     })

@@ -1,6 +1,6 @@
 // The keeper of queues: what its own programs and its peers can ask of it. It answers only what is durable.
 
-import type { Clock, Logger, Random } from '@myelin/base'
+import { type Clock, type Logger, type Random, withoutCauses } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { assessedOutcome } from '../attempt-rules.ts'
 import {
@@ -25,7 +25,18 @@ import { queuesMax, sweptMax } from '../limits.ts'
 import type { Overview } from '../overview.ts'
 import { taskDigest } from '../result-proof.ts'
 import type { Hold } from '../rpc/records.ts'
-import { type Caller, findFor, heldBy, maySee, type Reporter, requireRight } from './caller.ts'
+import {
+  type Caller,
+  findFor,
+  heldBy,
+  hidesCauses,
+  mayChange,
+  maySee,
+  type Reporter,
+  requireManager,
+  requireRight,
+  statusFor,
+} from './caller.ts'
 import type { WorkerLink } from './dispatcher.ts'
 import { hasNews, type JobEntry, statusOf } from './job-entry.ts'
 import { cancelFamily, followUp, startChildren, startScheduled } from './job-family.ts'
@@ -99,8 +110,9 @@ export class Keeper {
   async submit(caller: Caller, given: JobOrder, { takesId = false } = {}): Promise<string> {
     const { agent, reach } = caller
     const { queue, idempotencyKey: key } = given
-    requireRight(reach(queue) !== 'none', 'submit', queue)
-    if (belongsToQueue(given)) requireRight(reach(queue) === 'all', 'manage', queue)
+    requireRight(reach(queue) !== 'none', { agent, right: 'submit', queue })
+    if (belongsToQueue(given))
+      requireRight(reach(queue) === 'all', { agent, right: 'manage', queue })
     else if (!isIdOfOrder(agent, given))
       throw jobError('JOB_INPUT', 'the id does not belong to the job')
     let order = given
@@ -144,9 +156,12 @@ export class Keeper {
   /** `sized` gets the page before it waits for the disk. */
   page(caller: Caller, { id, from }: PageQuery, sized?: (page: Page) => void): Promise<Page> {
     return this.#store.confirm((states) => {
-      const page = states.page(findFor(states, caller, id), from)
+      const entry = findFor(states, caller, id)
+      const page = states.page(entry, from)
       sized?.(page)
-      return page
+      const { end } = page
+      if (end?.error === undefined || !hidesCauses(caller, entry)) return page
+      return { ...page, end: { ...end, error: withoutCauses(end.error) } }
     })
   }
 
@@ -159,9 +174,10 @@ export class Keeper {
   ): Promise<JobStatus> {
     return await this.#store.confirm((states) => {
       const entry = findFor(states, caller, id)
+      if (step !== 'status' && !mayChange(caller, entry)) requireManager(caller, entry.queue)
       if (step === 'cancel') cancelFamily(states, entry, { isOfUser: true })
       if (step === 'retry') states.retry(entry, from)
-      return this.#statusOf(entry)
+      return statusFor(caller, this.#statusOf(entry))
     })
   }
 
@@ -169,7 +185,8 @@ export class Keeper {
   input(caller: Caller, id: string, mayWork: (queue: string) => boolean): Promise<Uint8Array> {
     return this.#store.confirm((states) => {
       const { queue, seq, submitter } = findFor(states, caller, id)
-      requireRight(submitter === caller.agent || mayWork(queue), 'work', queue)
+      const { agent } = caller
+      requireRight(submitter === agent || mayWork(queue), { agent, right: 'work', queue })
       return states.rows.values.input(seq)
     })
   }
@@ -190,11 +207,15 @@ export class Keeper {
   }
 
   list(caller: Caller, filter: JobFilter): Promise<readonly JobStatus[]> {
-    return this.#store.confirm((states) => this.#briefly(listedJobs(states, caller, filter)))
+    return this.#store.confirm((states) =>
+      this.#briefly(listedJobs(states, caller, filter)).map((job) => statusFor(caller, job)),
+    )
   }
 
   search(caller: Caller, query: JobSearch): Promise<readonly JobStatus[]> {
-    return this.#store.confirm((states) => this.#briefly(searchedJobs(states, caller, query)))
+    return this.#store.confirm((states) =>
+      this.#briefly(searchedJobs(states, caller, query)).map((job) => statusFor(caller, job)),
+    )
   }
 
   async delete(caller: Caller, jobs: readonly JobInState[]): Promise<number> {
@@ -203,6 +224,7 @@ export class Keeper {
       for (const { id, state } of jobs) {
         const entry = states.find(id)
         if (entry?.state !== state || !maySee(caller, entry)) continue
+        if (!mayChange(caller, entry)) requireManager(caller, entry.queue)
         states.delete(entry)
         count += 1
       }
@@ -212,7 +234,7 @@ export class Keeper {
   }
 
   async setPaused(caller: Caller, queue: string, isPaused: boolean): Promise<void> {
-    requireRight(caller.reach(queue) === 'all', 'manage', queue)
+    requireManager(caller, queue)
     await this.#store.confirm(({ rows }) => {
       if (isPaused && rows.paused.size >= queuesMax && !rows.paused.has(queue))
         throw jobError('JOB_FULL', `the keeper has ${queuesMax} paused queues; resume one of them`)
@@ -222,7 +244,7 @@ export class Keeper {
   }
 
   async setRateLimit(caller: Caller, queue: string, limit: RateLimit | undefined): Promise<void> {
-    requireRight(caller.reach(queue) === 'all', 'manage', queue)
+    requireManager(caller, queue)
     await this.#store.confirm(({ rows: { limits } }) => {
       const known = limits.rates.get(queue)
       if (limit !== undefined && known === undefined && limits.rates.size >= queuesMax)
@@ -234,7 +256,8 @@ export class Keeper {
 
   /** Without a caller, all of them, as they are in memory. */
   queues(caller?: Caller): readonly QueueStatus[] {
-    const { tallies, paused, limits } = this.#store.use(({ rows }) => rows)
+    const rows = this.#store.use((states) => states.rows)
+    const { tallies, paused, limits } = rows
     const { dispatchers } = this.#leases
     const names = [
       ...new Set([...tallies.names, ...dispatchers.keys(), ...paused, ...limits.rates.keys()]),
@@ -243,7 +266,7 @@ export class Keeper {
       .filter((queue) => caller?.reach(queue) !== 'none')
       .map((queue) => ({
         queue,
-        ...tallies.of(queue),
+        ...(caller?.reach(queue) === 'own' ? rows.tallyOf(queue, caller.agent) : tallies.of(queue)),
         isPaused: paused.has(queue),
         rateLimit: limits.rates.get(queue)?.limit,
         workers: Array.from(
@@ -388,7 +411,8 @@ export class Keeper {
   #followUp(states: JobStates, entry: JobEntry): void {
     followUp(states, entry)
     startScheduled(states, entry, ({ queue, input }) => {
-      requireRight(this.#parts.maySubmit(entry.submitter, queue), 'submit', queue)
+      const agent = entry.submitter
+      requireRight(this.#parts.maySubmit(agent, queue), { agent, right: 'submit', queue })
       this.#store.reserve(entry.submitter, rowBytes + input.length)
     })
   }

@@ -18,7 +18,7 @@ export interface RunTerms {
   readonly random: Random
   readonly logger: Logger
   /** Whether the causes and the stack of an error go to the backend. */
-  readonly sharesStacks: boolean
+  sharesStacks(lease: Lease): boolean
   readonly cleansUp?: boolean | undefined
   readonly skipsTime?: boolean | undefined
   mayAnswer(lease: Lease, query: SenderQuery): Promise<boolean>

@@ -1,6 +1,7 @@
 // The steps of one run: whether each runs now, and what its end means.
 
-import { emptyBytes } from '@myelin/base'
+import { emptyBytes, withoutCauses } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import { retryDelayMs } from '../attempt-rules.ts'
 import { hasCode, type JobError, jobError } from '../errors.ts'
 import type { StepTerms } from '../journal.ts'
@@ -174,11 +175,21 @@ export class StepCalls {
     step: Step,
     failure: StepFailure & Pick<FailedAttempt, 'durationMs'> & Pick<Outcome, 'output'>,
   ): Promise<Outcome | OpenCall> {
-    const { error, thrown, isRefusal, isLasting = false, output, durationMs } = failure
+    const { thrown, isRefusal, isLasting = false, output, durationMs } = failure
     const journal = this.#journal
+    const isShared = journal.terms.sharesStacks(journal.host.lease)
+    const error = isShared ? failure.error : withoutCauses(failure.error)
+    // The error that the handler gets is made of what is stored, and so lacks the causes too.
+    if (!isShared && Object(thrown).cause !== undefined) {
+      const facts = { queue: journal.terms.queue, job: journal.host.lease.id, step: name }
+      journal.terms.logger.log('warn', 'job-handler-failed', {
+        ...facts,
+        ...exceptionFields(thrown),
+      })
+    }
     const text = isRefusal ? error : `the step "${name}" has failed: ${error}`
     const message = text.slice(0, limits.reasonLengthMax).toWellFormed()
-    const described = describeCause(thrown, journal.terms.sharesStacks ? undefined : 0)
+    const described = describeCause(thrown, isShared ? undefined : 0)
     const encoded = encodeValue('step result', described)
     const cause = encoded.length <= limits.causeBytesMax ? encoded : emptyBytes
     const { request } = step

@@ -30,7 +30,7 @@ interface Deadline {
 }
 
 const mendOfRight =
-  '; name that sender in the wait, or give it a role at the worker that sends "myelin-job-manage"'
+  '; name that sender in the wait, or run at the worker: myelin trust add SENDER --add-role approver'
 
 export class WaitCalls {
   /** Why the last message that fitted an open wait was left aside. */

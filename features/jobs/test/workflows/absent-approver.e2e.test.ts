@@ -9,7 +9,7 @@ import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys, MeshKey } from '@myelin/identity'
 import type { CreateAgentOptions, NodeAgent, RunningJob } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { mayManageAs } from '../../src/feature/rights.ts'
+import { isGranted } from '../../src/feature/rights.ts'
 import { asleep, hasSteps } from './cases.ts'
 
 interface Team {
@@ -35,7 +35,7 @@ async function team(t: TestContext, way: Way, url: string | undefined): Promise<
   t.after(() => running?.[Symbol.asyncDispose]())
   const shared: CreateAgentOptions = {
     ...(way === 'a mesh pass' && { mesh: { key: newKey() } }),
-    ...(running && { certificates: { admission: 'accept' } }),
+    ...(running && { certificates: { admission: 'accept', roles: ['member'] } }),
   }
   const start = async (name: string, options: CreateAgentOptions) => {
     const agent = await boot(name, { ...shared, home: `${folder}/${name}`, ...options })
@@ -47,7 +47,8 @@ async function team(t: TestContext, way: Way, url: string | undefined): Promise<
     keeper,
     member: async (name, options = {}) => {
       const agent = await start(name, { listen: [], jobs: broker || { at: keeper.id }, ...options })
-      if (way === 'an invitation') await agent.join(await keeper.invite())
+      if (way === 'an invitation')
+        await agent.join(await keeper.invite({ roles: ['member'] }), { roles: ['member'] })
       // In a broker, the keeper does not meet the approver either.
       else if (!broker || name !== 'laptop') await agent.connect(keeper.addresses[0] as string)
       return agent
@@ -128,7 +129,10 @@ test('a pass counts only in its mesh, with its roles, and if it has not ended be
   const manages = (key: string, roles: string[], atMs: number) => {
     const opened = MeshKey.fromText(key)
     const pass = opened.ok ? opened.value.issue(agent, { roles, expiresMs: 1000 }) : assert.fail()
-    return mayManageAs(access.judge.past.gateByPass(agent, pass, atMs), 'q')
+    return isGranted(access.judge.past.gateByPass(agent, pass, atMs), {
+      right: 'approve',
+      queue: 'q',
+    })
   }
   assert.equal(manages(text, ['member'], 999), true)
   assert.equal(manages(text, ['member'], 1000), false)

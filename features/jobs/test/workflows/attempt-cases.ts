@@ -38,12 +38,14 @@ export const attemptCases: Cases = {
   'a step that always fails runs five times, and five more after a retry': async ({
     jobs,
     hand,
+    manager,
   }) => {
     let calls = 0
     hand.jobs.work('q', ({ step }) => step('a', () => Promise.reject(new Error(`call ${++calls}`))))
     const job = await jobs.submit('q', 0, quickly)
     await assert.rejects(job.result(), /"a" has failed: call 5$/)
-    assert.match(`${(await job.status()).stack}`, /attempt-cases/)
+    const { stack } = await (await manager.jobs.get(job.id)).status()
+    assert.match(`${stack}`, /attempt-cases/)
     await job.retry()
     await assert.rejects(job.result(), /call 10$/)
   },

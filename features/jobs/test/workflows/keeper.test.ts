@@ -192,7 +192,7 @@ test('a keeper cannot approve by naming itself the submitter', slow, async (t) =
   const job = await keeper.jobs.submit('q')
   await job.send('approval', 'yes')
   await eventually(async () =>
-    /does not accept.*myelin-job-manage/.test(`${(await job.status()).error}`),
+    /does not accept.*add-role approver/.test(`${(await job.status()).error}`),
   )
 })
 
@@ -279,7 +279,7 @@ test('each replay checks the right of a sender again', slow, async (t) => {
   await first.close()
   // The sender has no role at this worker, where the keeper could not approve either.
   const hand = await boot('hand')
-  await keeper.join(await hand.invite({ roles: ['coordinator'] }))
+  await keeper.join(await hand.invite({ roles: ['coordinator'] }), { roles: ['member'] })
   hand.jobs.work('q', approveTwice, { at: keeper.id })
   await job.send('approval')
   await assert.rejects(job.result(), /"first" cannot be replayed: .* does not accept/)

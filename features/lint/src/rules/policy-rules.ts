@@ -53,7 +53,7 @@ export const policyRules: readonly Rule[] = [
       (subject) =>
         attestationBypasses(subject.settings, () => subject.rules().policy).map((source) => ({
           setting: 'certificates.attestedRoles',
-          message: `${source} gives peers without attestation every right of an attested role.`,
+          message: `${source} gives peers without attestation the rights of an attested role.`,
         })),
     ],
   },

@@ -3,7 +3,7 @@
 import { describeError } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { Refusal, reply } from '@myelin/fabric'
-import { agentNameRule, readAgentName } from '@myelin/identity'
+import { agentNameRule, readAgentName, rolesOr } from '@myelin/identity'
 import { jsonType } from '@myelin/wire'
 import {
   assembleAgent,
@@ -51,9 +51,12 @@ export function embeddedIn(host: Host): Embedded {
 /** Writes only the trust that the home lacks, so that the agent also starts on a full disk. */
 function trusting(trusted: readonly TrustedPeer[] = []): PageFeature {
   return async ({ home: { trust } }) => {
-    for (const { agent, roles = ['member'] } of trusted)
-      if (JSON.stringify(trust.get(agent)?.roles) !== JSON.stringify(roles))
-        await trust.add({ agent, roles, source: 'manual', addedMs: systemClock.wallMs() })
+    for (const { agent, roles } of trusted) {
+      const known = trust.get(agent)
+      const wanted = rolesOr(roles, known)
+      if (JSON.stringify(known?.roles) !== JSON.stringify(wanted.roles))
+        await trust.add({ agent, ...wanted, addedMs: systemClock.wallMs() })
+    }
     return {}
   }
 }

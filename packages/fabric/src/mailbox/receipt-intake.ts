@@ -3,7 +3,7 @@
 
 import { type Clock, equalBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
+import { FabricError, roleHint } from '../errors.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { isOfOtherContent, keyReused } from './key-reuse.ts'
 import type { MailStore } from './ports.ts'
@@ -153,7 +153,8 @@ export class ReceiptIntake {
 }
 
 export function failure(reason: ReceiptReason): FabricError {
-  return new FabricError('FABRIC_MAIL_FAILED', `the recipient refused the mail: ${reason}`, {
+  const hint = reason === 'forbidden' ? roleHint : ''
+  return new FabricError('FABRIC_MAIL_FAILED', `the recipient refused the mail: ${reason}${hint}`, {
     kind: 'recoverable',
   })
 }

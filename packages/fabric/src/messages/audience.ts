@@ -51,6 +51,12 @@ export class Audience {
     return this.#parts.connections.links.any(agent)?.gate.mayBeTold(type, about)
   }
 
+  /** Whether a peer of the audience may be sent this type by name. Undefined if it has no session. */
+  addresses(agent: AgentId, type: string): boolean | undefined {
+    const gate = this.#parts.connections.links.any(agent)?.gate
+    return gate?.isInAudience && gate.mayReceive(type)
+  }
+
   /** Sends to one peer, in a new session if necessary. Rejects with `FABRIC_FORBIDDEN` if it may not be told. */
   async tell(to: AgentId, type: string, bytes: Uint8Array, options: TellOptions): Promise<void> {
     const { clock, connections } = this.#parts
@@ -140,13 +146,15 @@ function postCopy(link: Link, { subject, carrier, bytes, options, post }: Letter
     return post?.(link) ?? link.session.post(carrier, bytes, options)
   requireAllowed(link, type)
   if (about !== undefined) link.gate.hears(type, about)
-  throw notTold(subject)
+  throw notTold(link, subject)
 }
 
-function requireAudience({ gate }: Link, subject: Subject): void {
-  if (!gate.mayBeTold(subject.type, subject.about)) throw notTold(subject)
+function requireAudience(link: Link, subject: Subject): void {
+  if (!link.gate.mayBeTold(subject.type, subject.about)) throw notTold(link, subject)
 }
 
-function notTold({ type, about }: Subject): FabricError {
-  return new FabricError('FABRIC_FORBIDDEN', `its roles do not let it receive ${about ?? type}`)
+function notTold({ gate }: Link, { type, about }: Subject): FabricError {
+  const hint = gate.missingRole('audience', type, about)
+  const message = `its roles do not let it receive ${about ?? type}${hint ? `; ${hint}` : ''}`
+  return new FabricError('FABRIC_FORBIDDEN', message)
 }

@@ -3,7 +3,7 @@
 // and its flow-control credit is always returned.
 
 import { AsyncQueue, type Clock, emptyBytes, err, type Logger, type Result } from '@myelin/base'
-import { containedFault, type Gate, type SecurityLog } from '@myelin/guard'
+import { containedFault, type Gate, type SecurityLog, type Verdict } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
 import type { MessageRun } from '@myelin/session/bulk'
@@ -18,7 +18,7 @@ import {
   Refusal,
 } from '../errors.ts'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
-import { answerFailure, type Deliverable, notStartedText } from './deliverable.ts'
+import { answerFailure, type Deliverable, failureTexts, notStartedText } from './deliverable.ts'
 import { HandlerSignals, Input } from './handler-input.ts'
 import { type DispatchCounts, HandlerRuns } from './handler-runs.ts'
 import type { Handler, HandlerInput } from './message.ts'
@@ -34,6 +34,9 @@ const shortShare = 1 / 16
 
 /** A stream counts as this many messages, because of its unread bytes. */
 const messagesOfStream = 64
+
+/** Stored mail has no sender that waits for a hint. */
+type DispatchGate = Pick<Gate, 'incoming' | 'touches'> & Partial<Pick<Gate, 'missingRole'>>
 
 export interface DispatcherParts {
   readonly clock: Clock
@@ -184,7 +187,7 @@ export class Dispatcher {
   }
 
   /** Handles a message of a session. */
-  dispatch(message: Deliverable, from: AgentId, gate: Pick<Gate, 'incoming' | 'touches'>): void {
+  dispatch(message: Deliverable, from: AgentId, gate: DispatchGate): void {
     if (
       this.defer?.(
         `message ${message.type}`,
@@ -247,7 +250,7 @@ export class Dispatcher {
   #read(
     message: Deliverable,
     from: AgentId,
-    gate: Pick<Gate, 'incoming' | 'touches'>,
+    gate: DispatchGate,
     about?: string,
   ): Input | undefined {
     const verdict = gate.incoming(message.type, message.payload.length)
@@ -255,7 +258,7 @@ export class Dispatcher {
       this.#parts.log.record({ kind: 'handlers-busy', severity: 'warning', agent: from })
       return this.#refuse(message, 'FABRIC_RATE_LIMITED')
     }
-    if (verdict !== 'allowed') return this.#refuse(message, failureOfVerdict[verdict])
+    if (verdict !== 'allowed') return this.#forbid(message, gate, verdict)
     if (message.isBounded !== true && this.#isShed(message.priority, from))
       return this.#refuse(message, 'FABRIC_OVERLOADED')
     const type = this.#parts.types.get(message.type)
@@ -268,11 +271,12 @@ export class Dispatcher {
     if (!decoded.ok) return this.#refuseInvalid(message, decoded.fault, from)
     if (about !== undefined) {
       const touched = gate.touches(message.type, about)
-      if (touched !== 'allowed') return this.#refuse(message, failureOfVerdict[touched])
+      if (touched !== 'allowed') return this.#forbid(message, gate, touched, about)
     }
     if (type.resource !== undefined) {
-      const touched = gate.touches(message.type, type.resource(decoded.value))
-      if (touched !== 'allowed') return this.#refuse(message, failureOfVerdict[touched])
+      const resource = type.resource(decoded.value)
+      const touched = gate.touches(message.type, resource)
+      if (touched !== 'allowed') return this.#forbid(message, gate, touched, resource)
     }
     return new Input(message, decoded.value, from, this.#signals)
   }
@@ -358,10 +362,22 @@ export class Dispatcher {
     message.release()
   }
 
-  #refuse(message: Deliverable, code: FailureCode): undefined {
+  #refuse(message: Deliverable, code: FailureCode, text?: string): undefined {
     this.counts.refused += 1
-    answerFailure(message, code)
+    answerFailure(message, code, text)
     message.release()
+  }
+
+  #forbid(
+    message: Deliverable,
+    gate: DispatchGate,
+    verdict: Exclude<Verdict, 'allowed'>,
+    resource?: string,
+  ): undefined {
+    const code = failureOfVerdict[verdict]
+    const isOfRoles = verdict === 'forbidden' || verdict === 'incapable'
+    const hint = isOfRoles ? gate.missingRole?.('sends', message.type, resource) : undefined
+    return this.#refuse(message, code, hint && `${failureTexts[code]}; at that agent, ${hint}`)
   }
 
   #refuseInvalid(message: Deliverable, fault: string, from: AgentId): undefined {

@@ -31,7 +31,7 @@ export function requireAllowed(link: OpenLink, type: string): void {
 export function requireMailAllowed(gate: Gate, agent: AgentId, type: string): void {
   const verdict = gate.outgoing(type)
   if (verdict === 'allowed' || verdict === 'expired') return
-  const message = `${agent} may not receive "${type}"; change its roles, its certificate or the policy`
+  const message = `${agent} may not receive "${type}"; ${hintFor(gate, type)}`
   throw new FabricError(failureOfVerdict[verdict], message)
 }
 
@@ -45,8 +45,12 @@ function notAllowed(
   if (verdict === 'expired') return new FabricError(code, `the certificate of ${agent} has expired`)
   const roles = session.roles.join(', ') || 'no role'
   const has = verdict === 'incapable' ? `, capabilities ${capabilityText(gate.capabilities)}` : ''
-  const mend = 'change its roles, its certificate or the policy'
-  return new FabricError(code, `${agent} (${roles}${has}) may not receive "${type}"; ${mend}`)
+  const hint = hintFor(gate, type)
+  return new FabricError(code, `${agent} (${roles}${has}) may not receive "${type}"; ${hint}`)
+}
+
+function hintFor(gate: Gate, type: string): string {
+  return gate.missingRole('receives', type) ?? 'change its roles, its certificate or the policy'
 }
 
 /**

@@ -1,7 +1,7 @@
 // Why an agent ends a stream: the failure numbers of requests, as the codes of reset and stop.
 
 import type { SessionStream } from '@myelin/session'
-import { type FailureCode, failureNumbers, failureOfNumber } from '../errors.ts'
+import { type FailureCode, failureNumbers, failureOfNumber, roleHint } from '../errors.ts'
 import { failureTexts } from './deliverable.ts'
 
 /** Ends both directions, so that the peer learns the reason whether it reads or writes. */
@@ -14,6 +14,7 @@ export function refuseStream(stream: SessionStream, code: FailureCode): void {
 export function withReasons(stream: SessionStream): SessionStream {
   return stream.explainCodes((number) => {
     const code = failureOfNumber(number)
-    return failureNumbers[code] === number ? `${code}: ${failureTexts[code]}` : undefined
+    if (failureNumbers[code] !== number) return undefined
+    return `${code}: ${failureTexts[code]}${code === 'FABRIC_FORBIDDEN' ? roleHint : ''}`
   })
 }

@@ -15,6 +15,7 @@ import { Refusal } from '../errors.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
 import { type Received, reply } from '../messages/message.ts'
 import { notAccepted } from './coordinator-client.ts'
+import { refuseDispatcher } from './dispatchers.ts'
 import { HeldRequests } from './held-requests.ts'
 import { type BoardCounts, type ReportVerdict, TaskBoard } from './task-board.ts'
 
@@ -185,6 +186,7 @@ export class Coordinator implements Disposable {
 
   async #coordinate({ payload, from }: Received<Coordination>): Promise<unknown> {
     if (payload.action === 'register') {
+      refuseDispatcher(this.#options.agent, from)
       this.#register(from, payload.body)
       return { action: 'registered', body: emptyBytes }
     }

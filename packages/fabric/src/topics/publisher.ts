@@ -394,7 +394,7 @@ export function outcomeOf(
 function unheard(topic: string, reason: string | undefined): FabricError {
   const why =
     reason === undefined
-      ? 'no connected peer subscribes to it'
+      ? 'no connected peer subscribes to it, or none has given this agent the role publisher'
       : `no subscriber received it: ${reason}`
   const mend = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
   return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)

@@ -98,15 +98,19 @@ const rates = each(
   ['messagesPerSecond', 'messagesBurst', 'bytesPerSecond', 'bytesBurst', 'bytesPerDay'],
   rate,
 )
+const trueOrFalse = expecting('true or false', flag)
 const role = table({
   sends: types,
   receives: types,
+  except: types,
+  publishes: trueOrFalse,
+  subscribes: trueOrFalse,
   capabilities,
   resources: listOf(
     matching(resourcePattern, 'a resource such as "model/digits" or "model/*"'),
     patternsMax,
   ),
-  lends: expecting('true or false', flag),
+  lends: trueOrFalse,
   rates,
 })
 

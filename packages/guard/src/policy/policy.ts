@@ -1,7 +1,7 @@
 // Roles: which message types a peer may send and receive, which resources it may access, and which
 // capabilities it has. Everything that no role allows is denied: a peer without a role, a role
 // without a pattern and a type without a match all mean refusal. A pattern is a name, or a prefix
-// with `*` at its end.
+// with `*` at its end. No such wildcard gives a right over what belongs to others.
 
 import {
   type CapabilityMask,
@@ -20,6 +20,12 @@ export interface RoleRules {
   readonly sends: readonly string[]
   /** The types that it may receive. */
   readonly receives: readonly string[]
+  /** The types that its wildcards leave out. A type that it names in full still counts. */
+  readonly except?: readonly string[] | undefined
+  /** Whether it may publish to this agent, and learn of its subscriptions. The default is true. */
+  readonly publishes?: boolean | undefined
+  /** Whether it gets publications, broadcasts and anycast requests. The default is true. */
+  readonly subscribes?: boolean | undefined
   /**
    * What it may do to neural networks. Without this it has no capabilities. A certificate may allow
    * less.
@@ -46,84 +52,17 @@ export type Direction = 'sends' | 'receives'
 
 export const everyCapability = Object.keys(capabilityBits) as readonly CapabilityName[]
 
-const colleagueTypes = ['assistant-*', 'relay-*', 'tunnel']
-
-/** The default roles. A configured policy replaces them. */
-export const defaultPolicy: Policy = {
-  /** A full member may use everything, including custom types. */
-  member: { sends: ['*'], receives: ['*'], capabilities: everyCapability },
-  /** Gets tasks and reports results. */
-  worker: {
-    sends: [
-      'coordination',
-      'status-update',
-      'neural-update',
-      'heartbeat',
-      'echo',
-      'ping',
-      'pong',
-      'mesh-*',
-      'myelin-job-work',
-      'myelin-site',
-    ],
-    receives: [
-      'coordination',
-      'task-assignment',
-      'status-update',
-      'heartbeat',
-      'echo',
-      'ping',
-      'pong',
-      'mesh-*',
-      'myelin-job-submit',
-    ],
-  },
-  /** Distributes tasks and collects results. */
-  coordinator: {
-    sends: [
-      'coordination',
-      'task-assignment',
-      'status-update',
-      'heartbeat',
-      'echo',
-      'ping',
-      'pong',
-      'mesh-*',
-      'myelin-job-submit',
-    ],
-    receives: [
-      'coordination',
-      'status-update',
-      'neural-update',
-      'heartbeat',
-      'echo',
-      'ping',
-      'pong',
-      'mesh-*',
-      'myelin-job-work',
-      'myelin-site',
-    ],
-  },
-  /**
-   * Stores encrypted mail for this agent, or lets this agent store some, without being able to read
-   * it.
-   */
-  relay: { sends: ['relay-*'], receives: ['relay-*'] },
-  /** A machine of a colleague, which carries letters and leases of assistants. */
-  'assistants-only': {
-    sends: colleagueTypes,
-    receives: colleagueTypes,
-    resources: ['topic/myelin/assistants'],
-  },
-  /** Calls an agent in a dark domain. It gets only what is addressed to it (gate.ts). */
-  guest: { sends: ['*'], receives: ['*'] },
-  /** A dark domain that this agent calls. It answers, and gets only what is addressed to it. */
-  service: { sends: [], receives: ['*'] },
-  /** Only observes. */
-  observer: {
-    sends: ['ping', 'pong', 'echo', 'mesh-*'],
-    receives: ['status-update', 'heartbeat', 'echo', 'ping', 'pong', 'mesh-*'],
-  },
+/** The rights to work, approve and manage. A role has one only if it names the type in full. */
+export const namedOnly: Readonly<Record<Direction, readonly string[]>> = {
+  sends: [
+    'coordination',
+    'myelin-job-approve',
+    'myelin-job-broker',
+    'myelin-job-manage',
+    'myelin-job-work',
+    'myelin-site',
+  ],
+  receives: ['myelin-job-work'],
 }
 
 /** The form of patterns for message types, and of those for resources. */
@@ -134,8 +73,9 @@ export const resourcePattern = /^[^\s*]{0,255}\*?$/
 export function checkPolicy(policy: Policy): void {
   const roles = Object.entries(policy)
   if (roles.length > rolesMax) throw invalid(`a policy can have at most ${rolesMax} roles`)
-  for (const [role, { sends, receives, resources = [], capabilities = [] }] of roles) {
-    const types = [...sends, ...receives]
+  for (const [role, rules] of roles) {
+    const { sends, receives, except = [], resources = [], capabilities = [] } = rules
+    const types = [...sends, ...receives, ...except]
     const odd = types.find((pattern) => !typePattern.test(pattern))
     if (odd !== undefined) {
       throw invalid(
@@ -148,7 +88,7 @@ export function checkPolicy(policy: Policy): void {
         `"${strange}" in role ${role} is not a valid resource; write "model/digits" or "model/*"`,
       )
     }
-    if ([sends, receives, resources].some(({ length }) => length > patternsMax)) {
+    if ([sends, receives, except, resources].some(({ length }) => length > patternsMax)) {
       throw invalid(`role ${role} has too many patterns; at most ${patternsMax} are allowed`)
     }
     const unknown = capabilities.find((name) => !Object.hasOwn(capabilityBits, name))
@@ -169,9 +109,29 @@ export function allows(
 ): boolean {
   return roles.some((role) => {
     const rules = ruleOf(policy, role)
-    if (rules?.[direction].some((pattern) => matches(pattern, type)) !== true) return false
-    if (resource === undefined || rules.resources === undefined) return true
-    return rules.resources.some((pattern) => matches(pattern, resource))
+    if (rules === undefined || !coversType(rules, direction, type)) return false
+    return resource === undefined || reachesResource(rules, direction, resource)
+  })
+}
+
+function coversType(rules: RoleRules, direction: Direction, type: string): boolean {
+  if (rules[direction].includes(type)) return true
+  const fits = (pattern: string): boolean => matches(pattern, type)
+  if (namedOnly[direction].includes(type) || rules.except?.some(fits)) return false
+  return rules[direction].some(fits)
+}
+
+export function reachesResource(rules: RoleRules, direction: Direction, resource: string): boolean {
+  const hasTopics = (direction === 'sends' ? rules.publishes : rules.subscribes) ?? true
+  if (!hasTopics && resource.startsWith('topic/')) return false
+  return rules.resources?.some((pattern) => matches(pattern, resource)) ?? true
+}
+
+/** Keeps the roles by which a peer may get a type although no program has addressed it. */
+export function audienceRoles(policy: Policy, roles: readonly string[], type: string): string[] {
+  return roles.filter((role) => {
+    const rules = ruleOf(policy, role)
+    return rules?.subscribes !== false || rules.receives.includes(type)
   })
 }
 

@@ -4,8 +4,9 @@ import type { CapabilityMask } from '@myelin/identity'
 import type { Rates } from '../allowance.ts'
 import { defaultRates } from '../limits.ts'
 import { defaultResponse, type ResponseRules } from '../response/response-rules.ts'
+import { defaultPolicy } from './default-policy.ts'
 import type { Networks } from './network-list.ts'
-import { defaultPolicy, type Policy, ruleOf } from './policy.ts'
+import { type Policy, ruleOf } from './policy.ts'
 
 /** All rules about peers. */
 export interface Rules {

@@ -7,6 +7,9 @@
 //
 // A token of version 1 is for its issuer only. With version 2, the issuer also introduces the new
 // agent to the others of its swarm.
+//
+// If a role of the token has a counterpart (default-roles.ts), the secret begins with "myelin" and
+// one byte with a bit for each. So it cannot be changed, and every version can read the token.
 
 import {
   type ByteReader,
@@ -33,6 +36,7 @@ import {
   tokensOpenMax,
 } from '../limits.ts'
 import { type DocumentForm, SharedDocument } from '../shared-document.ts'
+import { counterparts } from './default-roles.ts'
 import { decodeTokenText, encodeTokenText, type TokenTextFault } from './token-text.ts'
 
 /** The content of a join token. */
@@ -43,12 +47,14 @@ export interface JoinToken {
   readonly staticKey: Uint8Array
   /** When the token expires, as Unix time in ms. */
   readonly expiresMs: number
-  /** 32 random bytes, which prove that the new agent has the token. */
+  /** 32 bytes, at least 25 of them random, which prove that the new agent has the token. */
   readonly secret: Uint8Array
   /** The multiaddrs of the issuer. */
   readonly addresses: readonly string[]
   /** True if the issuer introduces the new agent to all others that have joined in this way. */
   readonly isSwarm?: boolean
+  /** The roles that the issuer needs for those of the token to be of use. They are read from the secret. */
+  readonly issuerRoles?: readonly string[]
 }
 
 /** Why a text is no join token. */
@@ -60,6 +66,7 @@ const textPrefix = 'myelin-join-'
 const tokenVersion = 1
 const swarmVersion = 2
 const idDigits = 16
+const counterpartMark = utf8Encode('myelin')
 
 /** Returns the text of a token. */
 export function encodeJoinToken(token: JoinToken): string {
@@ -99,7 +106,21 @@ function decodeBody(reader: ByteReader): Result<JoinToken, JoinTokenFault> {
   if (!reader.isComplete) return err('token_malformed')
   const swarm = version === swarmVersion ? { isSwarm: true } : {}
   const token = { issuer: agentIdOf(issuer), staticKey, expiresMs, secret, addresses, ...swarm }
-  return ok(concealFields(token, 'secret'))
+  return ok(concealFields({ ...token, ...issuerRolesOf(secret) }, 'secret'))
+}
+
+function issuerRolesOf(secret: Uint8Array): Pick<JoinToken, 'issuerRoles'> {
+  if (!counterpartMark.every((byte, at) => secret[at] === byte)) return {}
+  const bits = secret[counterpartMark.length] as number
+  const issuerRoles = counterparts.flatMap(([, role], bit) => ((bits >> bit) & 1 ? role : []))
+  return issuerRoles.length > 0 ? { issuerRoles } : {}
+}
+
+function newSecret(random: Random, roles: readonly string[]): Uint8Array {
+  const secret = random.fill(new Uint8Array(tokenSecretBytes))
+  const bits = counterparts.reduce((all, [role], bit) => all | (+roles.includes(role) << bit), 0)
+  if (bits !== 0) secret.set([...counterpartMark, bits])
+  return secret
 }
 
 /** The rights that a token gives. */
@@ -204,7 +225,7 @@ export class JoinTokenBook {
         { kind: 'usage' },
       )
     }
-    const secret = options.random.fill(new Uint8Array(tokenSecretBytes))
+    const secret = newSecret(options.random, options.roles)
     const expiresMs = Math.floor(options.nowMs) + (options.lifetimeMs ?? tokenLifetimeMs)
     const { issuer, staticKey, addresses, roles, isSwarm = false } = options
     const token = { roles, expiresMs, ...(isSwarm && { isSwarm }) }

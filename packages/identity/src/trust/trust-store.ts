@@ -14,12 +14,14 @@ export interface TrustEntry {
   /** The local name of the agent, which may differ from the one that it gives itself. */
   readonly name?: string
   readonly roles: readonly string[]
+  /** Set if nobody has named the roles. */
+  readonly hasDefaultRoles?: true
   /** How the agent was added. */
   readonly source: 'manual' | 'token' | 'configuration' | 'mesh'
   /** When the agent was added, as Unix time in ms. */
   readonly addedMs: number
   /**
-   * `host`: the agent introduces members of its swarm, which get the same roles. `member`: the
+   * `host`: the agent introduces members of its swarm, which get its named roles. `member`: the
    * agent has entered this agent's swarm, and is introduced to others.
    */
   readonly swarm?: 'host' | 'member'
@@ -37,6 +39,11 @@ export function isOnlyRelay(entry: TrustEntry | undefined): boolean {
   return entry?.source === 'configuration' && entry.roles.join() === 'relay'
 }
 
+/** Whether an operator has named the roles by hand. Then no token, pass or certificate adds any. */
+export function hasFixedRoles({ source, hasDefaultRoles }: TrustEntry): boolean {
+  return source === 'manual' && hasDefaultRoles !== true
+}
+
 /** `removed`: the agent was removed on purpose. `lapsed`: the reason for the trust has ended. */
 export type TrustChange = 'added' | 'removed' | 'lapsed'
 
@@ -51,10 +58,10 @@ export type TrustWatcher = (
   isOurs: boolean,
 ) => void
 
-const form: DocumentForm<AgentId, TrustEntry> = {
+export const trustForm: DocumentForm<AgentId, TrustEntry> = {
   path: 'trust.json',
   decode: (value) => parseEntries(value).map((entry) => [entry.agent, entry]),
-  encode: (entries) => entries.map(([, entry]) => entry),
+  encode: (entries) => entries.map(([, entry]) => storedForm(entry)),
 }
 
 /** The agents that this agent trusts. */
@@ -78,7 +85,7 @@ export class TrustStore {
    * agents nor trusting none would be right. Without a `clock`, the default of `addedMs` is 0.
    */
   static async open(store: Store, clock?: Pick<Clock, 'wallMs'>): Promise<TrustStore> {
-    return new TrustStore(await SharedDocument.open(store, form), clock)
+    return new TrustStore(await SharedDocument.open(store, trustForm), clock)
   }
 
   get size(): number {
@@ -214,8 +221,18 @@ function parseEntries(value: unknown): TrustEntry[] {
     // Trust by a mesh pass lasts only while the pass is seen, so a stored entry counts for nothing.
     if (entry.source === 'mesh') return []
     if (!isTrustEntry(entry)) throw damaged(`entry ${index} is malformed`)
-    return [entry]
+    const { hasDefaultRoles = isOnlyMember(entry), ...rest } = entry
+    return [hasDefaultRoles ? { ...rest, hasDefaultRoles } : rest]
   })
+}
+
+/** Up to 0.4.0, `member` was the default, and no entry said so. So a named `member` says that it is none. */
+function storedForm(entry: TrustEntry): object {
+  return isOnlyMember(entry) ? { ...entry, hasDefaultRoles: entry.hasDefaultRoles ?? false } : entry
+}
+
+function isOnlyMember({ roles }: TrustEntry): boolean {
+  return roles.join() === 'member'
 }
 
 /** The result has yet to be checked. */
@@ -251,7 +268,7 @@ function isTrustEntry(value: unknown): value is TrustEntry {
 function damaged(fault: string): IdentityError {
   return new IdentityError(
     'IDENTITY_TRUST',
-    `${form.path} cannot be used: ${fault}; restore it from a backup, or delete it to start without trusted agents`,
+    `${trustForm.path} cannot be used: ${fault}; restore it from a backup, or delete it to start without trusted agents`,
     { kind: 'usage' },
   )
 }

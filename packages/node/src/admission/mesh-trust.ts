@@ -5,7 +5,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Clock, equalBytes, type Random, type Timer } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
-import type { AgentId, MeshKey, PeerRecord, TrustStore } from '@myelin/identity'
+import {
+  type AgentId,
+  hasFixedRoles,
+  type MeshKey,
+  type PeerRecord,
+  type TrustStore,
+} from '@myelin/identity'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { Home } from '../home/home.ts'
 import { meshKeyPath, openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
@@ -59,7 +65,7 @@ export class MeshTrust implements Disposable {
   readonly #parts: MeshTrustParts
   /** Features may still use what they have derived from these, until the agent closes. */
   readonly #oldKeys = new DisposableStack()
-  /** The passes of agents whose stored entry comes from the settings. It takes none of their roles. */
+  /** The passes of agents whose stored entry takes none of their roles. */
   readonly #passes = new Map<AgentId, { roles: readonly string[]; expiresMs: number }>()
   readonly #watchers = new Set<() => void>()
   #timer: Timer | undefined
@@ -120,7 +126,7 @@ export class MeshTrust implements Disposable {
     if (!membership.ok) return
     const { roles, expiresMs } = membership.value
     const before = trust.get(agent)
-    if (before?.source === 'configuration') {
+    if (before !== undefined && before.source !== 'mesh' && !hasFixedRoles(before)) {
       this.#notePass(agent, membership.value)
       return
     }
@@ -140,7 +146,7 @@ export class MeshTrust implements Disposable {
     this.#plan(expiresMs)
   }
 
-  /** The roles that its pass adds to those of an agent that the settings name. */
+  /** The roles that its pass adds to those of an agent with a stored entry. */
   addedRoles(agent: AgentId): readonly string[] {
     const pass = this.#passes.get(agent)
     return pass !== undefined && pass.expiresMs > this.#parts.clock.wallMs() ? pass.roles : []

@@ -3,8 +3,17 @@
 
 import type { Clock } from '@myelin/base'
 import type { CertificateFinding, Guard, Judgement, PeerFacts, Voucher } from '@myelin/guard'
-import { blockOf, isLapse } from '@myelin/guard'
-import type { AgentId, PeerRecord, TrustEntry, TrustStore } from '@myelin/identity'
+import { allows, blockOf, isLapse } from '@myelin/guard'
+import {
+  type AgentId,
+  hasFixedRoles,
+  holderEntry,
+  type PeerRecord,
+  peerRole,
+  type TokenRights,
+  type TrustEntry,
+  type TrustStore,
+} from '@myelin/identity'
 import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
 import type { PeerCertificates } from '../certificates/peer-certificates.ts'
@@ -31,7 +40,7 @@ export interface CertificateRule {
 
 export interface FactParts {
   readonly self: AgentId
-  readonly guard: Pick<Guard, 'restraints' | 'hasAccess'>
+  readonly guard: Pick<Guard, 'restraints' | 'hasAccess' | 'rules'>
   readonly trust: TrustStore
   readonly clock: Clock
   /** Trusts members of the same mesh. */
@@ -53,6 +62,8 @@ export interface Shown {
   /** Its newest known record, which contains its mesh pass. */
   readonly record?: PeerRecord | undefined
   readonly credentials?: Pick<Credentials, 'chain' | 'ocsp'> | undefined
+  /** What its join token gives. The roles count as they will be stored when the token is used up. */
+  readonly invited?: TokenRights | undefined
   /**
    * True if it could show its certificate now. Where a certificate is required, an earlier one is
    * then not enough.
@@ -62,16 +73,17 @@ export interface Shown {
 
 export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerFacts {
   const { self, guard, meshTrust, certificates, vouch } = parts
-  const { agent, record } = shown
+  const { agent, record, invited } = shown
   const block = blockOf(guard, agent)
   // The mesh pass of a blocked agent does not create an entry in the trust store.
   if (block === undefined && record !== undefined) meshTrust?.admit(record)
   const found = block === undefined ? certificateOf(parts, shown) : undefined
   const certificate: CertificateFinding =
     found === undefined || isExcused(parts, agent, found) ? { state: 'unneeded' } : found
-  const stored = trustOf(parts, agent)
-  const trusted = stored
-    ? { by: stored.by, roles: allRoles(parts, agent, stored.roles, () => certificate) }
+  const known = entryOf(parts, agent)
+  const entry = invited ? holderEntry(known, invited, { agent, nowMs: 0 }) : known
+  const trusted = entry
+    ? { by: voucherOf(entry), roles: allRoles(parts, entry, () => certificate) }
     : vouch?.(agent)
   return {
     isSelf: agent === self,
@@ -102,7 +114,7 @@ export function namedFacts(facts: PeerFacts, excusesLapse: boolean): PeerFacts {
 function isExcused(parts: FactParts, agent: AgentId, found: CertificateFinding): boolean {
   if (!parts.excusesLapse || found.state !== 'refused') return false
   const hasLapsed = isLapse(found.fault) || found.fault === 'issuer_distrusted'
-  return hasLapsed && trustOf(parts, agent) !== undefined
+  return hasLapsed && entryOf(parts, agent) !== undefined
 }
 
 export function withheldRoles({ certificates }: FactParts, finding: CertificateFinding) {
@@ -111,9 +123,9 @@ export function withheldRoles({ certificates }: FactParts, finding: CertificateF
 
 /** The roles of a peer in the trust store, without those that it would have to be attested for. */
 export function storedRoles(parts: FactParts, agent: AgentId): readonly string[] | undefined {
-  const stored = parts.trust.get(agent)?.roles
+  const stored = parts.trust.get(agent)
   const certificate = () => certificateOf(parts, { agent, isPresent: false })
-  const roles = stored && allRoles(parts, agent, stored, certificate)
+  const roles = stored && allRoles(parts, stored, certificate)
   if (!roles?.some((role) => parts.certificates?.attestedRoles?.includes(role))) return roles
   const withheld = withheldRoles(parts, certificate())
   return roles.filter((role) => !withheld?.includes(role))
@@ -124,40 +136,46 @@ export function storedRoles(parts: FactParts, agent: AgentId): readonly string[]
  * so a peer that has lost its entry in the trust store counts as one of these, too.
  */
 export function isAddressedOnly(parts: FactParts, agent: AgentId): boolean {
-  if (trustOf(parts, agent) !== undefined) return false
+  if (entryOf(parts, agent) !== undefined) return false
   if (parts.vouch?.(agent) !== undefined) return true
   return parts.certificates?.roles === undefined || parts.known?.get(agent) === undefined
 }
 
 /**
- * Naming an agent in the settings adds a role to those that it has for other reasons, and takes none.
- * Only an entry that an operator has made by hand is the whole list.
+ * A join, or naming an agent in the settings, adds roles to those that it has for other reasons, and
+ * takes none. Only the roles that an operator has named by hand are the whole list.
  */
 function allRoles(
-  { trust, relays, meshTrust, certificates }: FactParts,
-  agent: AgentId,
-  stored: readonly string[],
+  { relays, meshTrust, certificates }: FactParts,
+  entry: TrustEntry,
   certificate: () => CertificateFinding,
 ): readonly string[] {
-  const source = trust.get(agent)?.source
-  const named =
-    source !== 'manual' && relays?.has(agent) ? [...new Set([...stored, 'relay'])] : stored
-  if (source !== 'configuration') return named
+  const { agent, roles: stored, source } = entry
+  if (hasFixedRoles(entry)) return stored
+  const named = relays?.has(agent) ? [...new Set([...stored, 'relay'])] : stored
+  if (source === 'mesh') return named
   const byPass = meshTrust?.addedRoles(agent) ?? []
   // A pass comes before a certificate, as it does for an agent that is not named.
   const isCertified = byPass.length === 0 && certificate().state === 'valid'
-  return [...new Set([...named, ...(isCertified ? (certificates?.roles ?? []) : byPass)])]
+  const added = isCertified ? (certificates?.roles ?? []) : byPass
+  if (added.length === 0) return named
+  const all = [...new Set([...named, ...added])]
+  return all.includes('member') ? all.filter((role) => role !== peerRole) : all
 }
 
-function trustOf(parts: FactParts, agent: AgentId): PeerFacts['trusted'] {
+/** The entry of an agent, if it counts, with the roles that count. */
+function entryOf(parts: FactParts, agent: AgentId): TrustEntry | undefined {
   const entry = parts.trust.get(agent)
   if (entry === undefined || !isIntroducerGood(parts, entry)) return undefined
   // Such an entry only gives an onion service a name.
   if (entry.roles.length === 0 && parts.vouch?.(agent)?.by === 'name') return undefined
   const granted = entry.introducedBy && parts.trust.get(entry.introducedBy)?.roles
+  if (granted === undefined || entry.roles.every((role) => granted.includes(role))) return entry
   // An introducer passes on its roles, so those that it has lost are lost for the others, too.
-  const isCovered = granted === undefined || entry.roles.every((role) => granted.includes(role))
-  return { by: voucherOf(entry), roles: isCovered ? entry.roles : granted }
+  if (!entry.hasDefaultRoles || entry.roles.includes('member')) return { ...entry, roles: granted }
+  // It has passed on no more than the default, so its new roles are its own.
+  const isPeer = allows(parts.guard.rules.policy, granted, 'sends', 'data')
+  return isPeer ? entry : { ...entry, roles: [] }
 }
 
 function voucherOf({ source, introducedBy }: TrustEntry): Voucher {

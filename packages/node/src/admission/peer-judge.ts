@@ -359,10 +359,9 @@ export class PeerJudge {
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
     const ticket = secret && tokens.look(secret, clock.wallMs())
     if (secret && ticket?.ok) for (const shown of this.#secretWatchers) shown(agent, secret)
-    const known = factsOf(this.#parts, { agent, record: peer, credentials, isPresent: true })
-    const invited = ticket?.ok ? ({ by: 'token', roles: ticket.value.roles } as const) : undefined
-    const tokenFault = faultOf(ticket) ?? faultOf(lent)
-    const facts = { ...known, trusted: known.trusted ?? invited, tokenFault }
+    const invited = ticket?.ok ? ticket.value : undefined
+    const shown = { agent, record: peer, credentials, invited, isPresent: true }
+    const facts = { ...factsOf(this.#parts, shown), tokenFault: faultOf(ticket) ?? faultOf(lent) }
     const judgement = judgePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )

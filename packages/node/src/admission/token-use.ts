@@ -4,7 +4,7 @@ import type { Clock, Result } from '@myelin/base'
 import type { Guard, SecurityLog } from '@myelin/guard'
 import {
   type AgentId,
-  isOnlyRelay,
+  holderEntry,
   type JoinTokenBook,
   type Redeemed,
   type TrustStore,
@@ -55,24 +55,18 @@ export async function takeToken(
   return redeemed
 }
 
-/** Trusts the holder of a token that was used up. If it is trusted already, it keeps its roles. */
-async function enter(
-  parts: TokenParts,
-  agent: AgentId,
-  { roles, isSwarm, durable }: Redeemed,
-): Promise<void> {
+/** Trusts the holder of a token that was used up. If it is trusted already, it loses no role. */
+async function enter(parts: TokenParts, agent: AgentId, token: Redeemed): Promise<void> {
   const { guard, trust, clock, log } = parts
   // The use of the token is on disk before its holder is admitted, so that a crash cannot make
   // the token valid again.
-  await durable
+  await token.durable
   // An operator may have removed it in the meantime.
   if (guard.isBlocked(agent)) return
-  const swarm = isSwarm ? ({ swarm: 'member' } as const) : {}
   const before = trust.get(agent)
-  if (before !== undefined && !isOnlyRelay(before)) {
-    if (isSwarm && before.swarm === undefined) await trust.add({ ...before, ...swarm })
-    return
-  }
-  await trust.add({ agent, roles, source: 'token', addedMs: clock.wallMs(), ...swarm })
-  log.record({ kind: 'agent-joined', severity: 'info', agent, detail: roles.join(', ') })
+  const entry = holderEntry(before, token, { agent, nowMs: clock.wallMs() })
+  if (entry === before) return
+  await trust.add(entry)
+  if (entry.roles !== before?.roles)
+    log.record({ kind: 'agent-joined', severity: 'info', agent, detail: entry.roles.join(', ') })
 }

@@ -5,7 +5,7 @@ import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { Guard } from '@myelin/guard'
 import { blockOf } from '@myelin/guard'
-import { type AgentId, isOnlyRelay, parseAgentId, type TrustStore } from '@myelin/identity'
+import { type AgentId, isOnlyRelay, parseAgentId, rolesOr, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
 import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
@@ -35,12 +35,12 @@ export async function addTrust(
     logger.log('warn', 'peer-stays-removed', { agent, reason: 'it was removed by hand', mend })
     return true
   }
-  for (const { agent, name, roles = ['member'], postQuantumKey } of trusted) {
+  for (const { agent, name, roles, postQuantumKey } of trusted) {
     const named = name === undefined ? {} : { name }
     if (isOut(agent)) continue
     if (postQuantumKey !== undefined)
       await pins.put({ agent, key: readFingerprint(postQuantumKey), source: 'manual' })
-    await trust.add({ agent, ...named, roles, source: 'manual', addedMs })
+    await trust.add({ agent, ...named, ...rolesOr(roles, trust.get(agent)), addedMs })
   }
   for (const address of peers) {
     const parsed = parseAgentId(splitPeer(address).peer ?? '')
@@ -48,7 +48,7 @@ export async function addTrust(
     const agent = parsed.value
     const before = trust.get(agent)
     if ((before !== undefined && !isOnlyRelay(before)) || isOut(agent)) continue
-    await trust.add({ agent, roles: ['member'], source: 'configuration', addedMs })
+    await trust.add({ agent, ...rolesOr(undefined), source: 'configuration', addedMs })
   }
 }
 

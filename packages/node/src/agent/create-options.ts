@@ -17,7 +17,7 @@ import type { NodeAgent } from './node-agent.ts'
 export interface TrustedPeer {
   readonly agent: AgentId
   readonly name?: string
-  /** `member` by default: may send and receive everything. */
+  /** `peer` by default: messages, streams, mail and its own jobs. */
   readonly roles?: readonly string[]
   /** The fingerprint of the post-quantum key that it has to prove. Replaces an earlier pin. */
   readonly postQuantumKey?: string | undefined

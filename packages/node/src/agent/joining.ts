@@ -9,19 +9,21 @@ import { blockOf } from '@myelin/guard'
 import {
   type AgentId,
   decodeJoinToken,
-  isOnlyRelay,
+  issuerEntry,
   type JoinTokenFault,
+  peerRole,
   type TrustEntry,
 } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withUrlPath } from '@myelin/transport/url-path'
+import { unknownRole } from '../admission/access-rules.ts'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import { noteJoin } from '../home/failed-join.ts'
 import type { Home } from '../home/home.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
 
 export interface JoinTokenOptions {
-  /** What the joining agent may do; `member` by default. */
+  /** What the joining agent may do. By default it is a `peer`: messages, streams, mail and its own jobs. */
   readonly roles?: readonly string[]
   /** One day by default. */
   readonly lifetimeMs?: number | undefined
@@ -33,8 +35,8 @@ export interface JoinTokenOptions {
 
 export interface JoinOptions {
   /**
-   * What the issuer, and the agents that it introduces, may do here. By default an issuer that is
-   * trusted already keeps its roles, and any other is a `member`.
+   * What the issuer, and the agents that it introduces, may do here. By default each is a `peer`.
+   * The issuer of a token for `worker` is a `dispatcher`, and that of one for `subscriber` a `publisher`.
    */
   readonly roles?: readonly string[] | undefined
   readonly signal?: AbortSignal | undefined
@@ -59,6 +61,10 @@ const checkOptions = optionCheck(
   (message) => new NodeError('NODE_JOIN', message, { kind: 'usage' }),
 )
 
+const sessionEnds = /^SESSION_(?:CLOSED|GOING_AWAY|NOT_TRUSTED)$/
+/** Each side may end a session for its new roles. */
+const presentationsMax = 3
+
 const tokenMends: Readonly<Record<JoinTokenFault, string>> = {
   token_text: 'copy it whole, from "myelin-join-" on',
   token_checksum: 'a letter is missing or changed: copy it whole',
@@ -67,7 +73,7 @@ const tokenMends: Readonly<Record<JoinTokenFault, string>> = {
 }
 
 export async function issueJoinToken(
-  { fabric, home, configuration, clock, random }: JoiningParts,
+  { fabric, home, configuration, access, clock, random }: JoiningParts,
   options: JoinTokenOptions = {},
 ): Promise<string> {
   checkOptions('invite', options, {
@@ -76,7 +82,8 @@ export async function issueJoinToken(
     addresses: is.list,
     isSwarm: is.flag,
   })
-  const { roles = ['member'], lifetimeMs, isSwarm } = options
+  const { roles = [peerRole], lifetimeMs, isSwarm } = options
+  if (options.roles === undefined) requireDefined(access, roles)
   const { addresses = [...configuration.announce, ...fabric.addresses] } = options
   return await home.tokens.issue({
     issuer: fabric.id,
@@ -109,7 +116,7 @@ export async function join(
     const message = `the join token cannot be read (${decoded.fault}); ${tokenMends[decoded.fault]}`
     throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
   }
-  const { issuer, staticKey, expiresMs, secret, addresses, isSwarm = false } = decoded.value
+  const { issuer, staticKey, expiresMs, secret, addresses } = decoded.value
   if (clock.wallMs() >= expiresMs) {
     throw new NodeError('NODE_JOIN', 'the join token has expired; ask for a new one', {
       kind: 'usage',
@@ -120,14 +127,12 @@ export async function join(
   access.refresh()
   requireNotRemoved(parts, issuer)
   const before = home.trust.get(issuer)
-  const entry = entryAfter(before, { issuer, roles, isSwarm, nowMs: clock.wallMs() })
+  const entry = issuerEntry(before, decoded.value, { named: roles, nowMs: clock.wallMs() })
+  if (entry !== before && entry.hasDefaultRoles) requireDefined(access, entry.roles)
   if (entry !== before) await access.trustByToken(entry)
   try {
     fabric.learn({ agent: issuer, addresses, staticKey })
-    const wasConnected = fabric.isConnected(issuer)
-    await fabric.connect(issuer, { token: secret, signal })
-    // An agent that is connected already shows the token too: it is good for one use, and this is it.
-    if (wasConnected) await spend(fabric, issuer, secret, signal)
+    await present(fabric, issuer, secret, signal)
     requireNotRemoved(parts, issuer)
   } catch (error) {
     if (entry !== before) await restore(parts, entry, before)
@@ -150,21 +155,13 @@ function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {
   })
 }
 
-/** A token takes nothing from what the operator has decided. Returns `known` if nothing changes. */
-function entryAfter(
-  known: TrustEntry | undefined,
-  joined: Pick<JoinOptions, 'roles'> & { issuer: AgentId; isSwarm: boolean; nowMs: number },
-): TrustEntry {
-  const before = isOnlyRelay(known) ? undefined : known
-  const { issuer: agent, roles = before?.roles ?? ['member'], isSwarm, nowMs: addedMs } = joined
-  const swarm = isSwarm ? ({ swarm: 'host' } as const) : {}
-  // Trust by a pass or an introduction ends with its reason, and that by a token does not.
-  if (before === undefined || before.source === 'mesh' || before.introducedBy !== undefined)
-    return { agent, roles, source: 'token', addedMs, ...swarm }
-  const isSame = roles === before.roles && (!isSwarm || before.swarm === 'host')
-  // The name in an entry from a token would count only as a claim.
-  const source = roles === before.roles || before.name ? before.source : 'token'
-  return isSame ? before : { ...before, roles, source, ...swarm }
+/** A policy of the owner replaces the built-in roles, so a default may mean nothing in it. */
+function requireDefined({ guard }: JoiningParts['access'], roles: readonly string[]): void {
+  const { policy } = guard.rules
+  const unknown = unknownRole(roles, policy)
+  if (unknown === undefined) return
+  const message = `the policy has no role ${unknown}, which is the default; define it, or name one of ${Object.keys(policy).join(', ')}`
+  throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
 }
 
 /** Takes back the entry of a join that failed, unless the operator has changed it in the meantime. */
@@ -182,20 +179,27 @@ async function restore(
   if (before?.source === 'mesh' && !isRemoved) trust.lend({ ...before, source: 'mesh' })
 }
 
-/** A refused token takes nothing from an agent that has joined already; the end of its session does. */
-async function spend(
+/**
+ * Shows the token in a handshake, or in the session that is open. New roles end that session, at
+ * either side and perhaps before the answer, so the token is then shown again in the next.
+ */
+async function present(
   fabric: Fabric,
   issuer: AgentId,
   secret: Uint8Array,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  try {
-    await fabric.showAccessToken(issuer, secret, { signal })
-  } catch (error) {
-    const code = error instanceof MyelinError ? error.code : undefined
-    if (code === 'FABRIC_FORBIDDEN') return
-    if (code !== 'SESSION_NOT_TRUSTED') throw error
-    // The issuer may have ended the session before it read the token, so a new one shows it again.
-    await fabric.connect(issuer, { token: secret, signal }).catch(() => Promise.reject(error))
+  for (let tries = 1; ; tries += 1) {
+    const wasConnected = fabric.isConnected(issuer)
+    try {
+      await fabric.connect(issuer, { token: secret, signal })
+      if (wasConnected) await fabric.showAccessToken(issuer, secret, { signal })
+      return
+    } catch (error) {
+      const code = error instanceof MyelinError ? error.code : ''
+      // A refused token takes nothing from an agent that has joined already.
+      if (wasConnected && code === 'FABRIC_FORBIDDEN') return
+      if (!wasConnected || !sessionEnds.test(code) || tries === presentationsMax) throw error
+    }
   }
 }

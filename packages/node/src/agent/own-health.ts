@@ -7,6 +7,7 @@ import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
+import { defaultMemberLines } from '../health/default-members.ts'
 import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
@@ -39,6 +40,7 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
       postQuantumKey,
       state.log.counts['post-quantum-refused'] ?? 0,
     ),
+    ...defaultMemberLines(state.home.trust.list()),
     ...peerLines(core, state),
     ...mailLines(core, state),
   ]

@@ -172,9 +172,11 @@ async function ask(
   if (answer.type !== typeName)
     throw new MyelinError('FABRIC_PAYLOAD', 'the answer has another type')
   const claimed = answer.payload as Served
-  const may = (type: string, about?: string) =>
+  const may = (type: string, about: string) =>
     fabric.audience.includes(id, { type, about }) === true
-  const types = claimed.types.filter((type) => !isFeatureType(fabric.types, type) && may(type))
+  const types = claimed.types.filter(
+    (type) => !isFeatureType(fabric.types, type) && fabric.audience.addresses(id, type),
+  )
   const topics = claimed.topics.filter(
     (topic) =>
       mesh?.subscribes(id, topic) && types.some((type) => may(type, resourceOfTopic(topic))),

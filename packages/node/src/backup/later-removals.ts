@@ -7,12 +7,19 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
-import { SharedDocument, type TrustEntry, TrustStore } from '@myelin/identity'
+import {
+  hasFixedRoles,
+  peerRole,
+  SharedDocument,
+  type TrustEntry,
+  TrustStore,
+  trustForm,
+} from '@myelin/identity'
 import { readDatabaseCopy } from '@myelin/storage'
 import { postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
-import { HomeDatabase, homeDatabaseName } from '../home/home-database.ts'
+import { HomeDatabase, homeDatabaseName, storedEntries } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
 import {
   carryOverDistrust,
@@ -68,14 +75,21 @@ async function carryOverTrust(
 }
 
 /** What both entries allow. */
-function narrowed({ swarm, ...entry }: TrustEntry, later: TrustEntry): TrustEntry | undefined {
-  const roles = entry.roles.filter((role) => later.roles.includes(role))
+function narrowed(stored: TrustEntry, later: TrustEntry): TrustEntry | undefined {
+  const { swarm, hasDefaultRoles, ...entry } = stored
+  const common = entry.roles.filter((role) => later.roles.includes(role))
+  const arePeers = [entry, later].every(
+    ({ roles }) => roles.includes(peerRole) || roles.includes('member'),
+  )
+  const roles = common.length === 0 && arePeers ? [peerRole] : common
   // An entry without roles may have more rights than one with a narrow role.
   if (roles.length === 0 && entry.roles.length > 0 && later.roles.length > 0) return undefined
   const introducedBy = entry.introducedBy ?? later.introducedBy
   return {
     ...entry,
     roles,
+    // Otherwise a pass or a certificate would give back what the operator has taken.
+    ...(hasFixedRoles(later) ? { source: 'manual' } : hasDefaultRoles && { hasDefaultRoles }),
     ...(swarm !== undefined && swarm === later.swarm && { swarm }),
     ...(introducedBy !== undefined && { introducedBy }),
   }
@@ -94,16 +108,9 @@ async function agentOf(folder: string): Promise<string | undefined> {
 }
 
 function readOriginal(original: string, folder: string) {
-  return readDatabaseCopy(join(original, homeDatabaseName), folder, (database) => {
-    const read = (document: string) =>
-      database
-        .rows('SELECT text FROM entry WHERE document = ? AND text IS NOT NULL', [document])
-        .map(([text]) => JSON.parse(String(text)))
-    const entries: TrustEntry[] = read('trust.json').flat()
-    return {
-      pinned: [...postQuantumPinsForm.decode(read(postQuantumPinsForm.path).flat())],
-      trusted: new Map(entries.map((entry) => [entry.agent, entry])),
-      revoked: read(revokedAgentsForm.path).flatMap((one) => [...revokedAgentsForm.decode(one)]),
-    }
-  })
+  return readDatabaseCopy(join(original, homeDatabaseName), folder, (database) => ({
+    pinned: storedEntries(database, postQuantumPinsForm),
+    trusted: new Map(storedEntries(database, trustForm)),
+    revoked: storedEntries(database, revokedAgentsForm),
+  }))
 }

@@ -5,7 +5,15 @@ import { MyelinError, withDeadline } from '@myelin/base'
 import type { ControlPeer } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '@myelin/feature'
-import { type AgentId, capabilityNames, decodeJoinToken, type TrustEntry } from '@myelin/identity'
+import {
+  type AgentId,
+  capabilityNames,
+  decodeJoinToken,
+  hasFixedRoles,
+  peerRole,
+  rolesOr,
+  type TrustEntry,
+} from '@myelin/identity'
 import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
 import { readFingerprint } from '../admission/post-quantum-pins.ts'
@@ -144,7 +152,7 @@ async function eventsAfter(
 }
 
 async function invite(
-  { roles = ['member'], lifetimeMs, addresses: given, isSwarm }: ControlMethods['invite']['params'],
+  { roles = [peerRole], lifetimeMs, addresses: given, isSwarm }: ControlMethods['invite']['params'],
   { agent }: CallParts,
 ): Promise<ControlMethods['invite']['result']> {
   requireRoles(agent, roles)
@@ -218,21 +226,33 @@ function explainLocal(error: unknown): unknown {
 }
 
 async function trustAdd(
-  { agent: written, name, roles, postQuantumKey }: ControlMethods['trust-add']['params'],
+  {
+    agent: written,
+    name,
+    roles,
+    addedRoles,
+    postQuantumKey,
+  }: ControlMethods['trust-add']['params'],
   { agent, clock }: CallParts,
 ): Promise<ControlMethods['trust-add']['result']> {
   const keyed = agentOfKeyName(agent, written)
   const { id, address } = keyed === undefined ? parsePeer(written) : { id: keyed }
   if (id === agent.id) throw peerFault(`${id} is this agent itself; name another agent`)
   const old = agent.trust.get(id)
-  requireRoles(agent, roles ?? [])
+  requireRoles(agent, [...(roles ?? []), ...(addedRoles ?? [])])
+  // The roles of a pass must not outlast it, unless the operator names them.
+  const isPlain = old?.source === 'token' && old.roles.join() === peerRole
+  const isUnnamed = old === undefined || old.hasDefaultRoles || old.source === 'mesh' || isPlain
+  const present = roles ?? (isUnnamed ? undefined : old.roles) ?? (keyed && !old ? [] : undefined)
+  const all = addedRoles && [...new Set([...(roles ?? grantedRoles(agent, id)), ...addedRoles])]
   const kept = name === undefined ? old?.name : requireName(agent, name, id)
   const entry: TrustEntry = {
     agent: id,
     ...(kept === undefined ? {} : { name: kept }),
-    roles: roles ?? old?.roles ?? (keyed === undefined ? ['member'] : []),
+    ...rolesOr(all ?? present, old),
     source: 'manual',
     addedMs: clock.wallMs(),
+    ...(old?.swarm === 'member' && { swarm: old.swarm }),
   }
   // The pin comes first, so that the agent is never trusted without it.
   if (postQuantumKey !== undefined) await setPin(agent, id, postQuantumKey)
@@ -247,9 +267,15 @@ async function trustAdd(
   return { ...entry, roles: rolesOf(agent, entry), ...pinOf(agent, id) }
 }
 
-/** An entry without roles leaves an onion service those that its name gives it. */
+/** A pass, a certificate or the name of an onion service may give more than the entry has. */
 function rolesOf(agent: CallParts['agent'], entry: TrustEntry): readonly string[] {
-  return (entry.roles.length === 0 && runnerOf(agent).vouch(entry.agent)?.roles) || entry.roles
+  const isOpen = entry.roles.length === 0 || (entry.source !== 'mesh' && !hasFixedRoles(entry))
+  return isOpen ? grantedRoles(agent, entry.agent) : entry.roles
+}
+
+function grantedRoles(agent: CallParts['agent'], id: AgentId): readonly string[] {
+  const verdict = agent.security.access.judge.preview(id)
+  return verdict.isAdmitted ? verdict.roles : (agent.trust.get(id)?.roles ?? [])
 }
 
 async function trustPin(

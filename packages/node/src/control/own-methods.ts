@@ -185,6 +185,7 @@ export const sharedMethods = {
       agent: shortText,
       name: someText,
       roles,
+      addedRoles: about('Roles beside those that it has.', roles),
       postQuantumKey: about('The fingerprint to pin, or `none` to forget the pin.', someText),
     },
     result: objectOf<TrustEntry & Pick<ControlTrust, 'postQuantum'>>(),

@@ -14,6 +14,7 @@ import {
   isOnlyRelay,
   type PeerRecord,
   publicKeyOf,
+  rolesOr,
   type TrustEntry,
 } from '@myelin/identity'
 import type { Discovery, DiscoveryHost } from '@myelin/mesh'
@@ -124,16 +125,18 @@ export class Introductions implements Discovery {
     }
   }
 
-  async #meet({ agent: by, roles }: TrustEntry, record: PeerRecord): Promise<void> {
+  async #meet(introducer: TrustEntry, record: PeerRecord): Promise<void> {
     const { agent: self, isBlocked, clock } = this.#parts
     const agent = self()
+    const { agent: by, hasDefaultRoles } = introducer
     const { agent: id, addresses, staticKey } = record
     if (id === agent.fabric.id || isBlocked(id)) return
     agent.fabric.learn({ agent: id, addresses, staticKey, record, heardFrom: by })
     const before = agent.trust.get(id)
     if (before === undefined || isOnlyRelay(before)) {
       const addedMs = clock.wallMs()
-      await agent.trust.add({ agent: id, roles, source: 'token', introducedBy: by, addedMs })
+      const roles = rolesOr(hasDefaultRoles ? undefined : introducer.roles)
+      await agent.trust.add({ agent: id, ...roles, source: 'token', introducedBy: by, addedMs })
     }
     this.#host?.seen({
       agent: id,

@@ -38,8 +38,11 @@ type Params = Readonly<Record<string, unknown>>
 /** These tell how peers are reached. The keys in their addresses were given to the owner. */
 const hasAddresses: ReadonlySet<ControlMethod> = new Set(['peers', 'ping', 'explain', 'outbox'])
 
-/** The roles that a program at a shared agent may give an issuer: the usual one, or less. */
-const sharedRoles: readonly unknown[] = ['member', 'coordinator', 'worker', 'observer']
+/** The roles that a program at a shared agent may give an issuer. */
+const sharedRoles: readonly unknown[] = [
+  ...['peer', 'subscriber', 'publisher', 'approver', 'model-user', 'model-trainer'],
+  ...['observer', 'worker', 'dispatcher', 'coordinator', 'member'],
+]
 
 /** Throws if the program may not make the call, or its parameters cannot be read. */
 export function methodFor(

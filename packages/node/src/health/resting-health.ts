@@ -12,6 +12,7 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import { hasPlainKey } from '../home/home-encryption.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { restingAnchors } from './anchor-lines.ts'
+import { restingDefaultMembers } from './default-members.ts'
 import { certificateLines, counted, deadLetterLine, diskLine, replaceFile } from './health-lines.ts'
 
 /** Never rejects. Features say nothing, because only their agent can open their stores. */
@@ -27,6 +28,7 @@ export async function restingHealth(
   const anchors = await restingAnchors(home, configuration.audit, Date.now()).catch((error) => [
     unreadable('audit', error),
   ])
+  const members = await restingDefaultMembers(home).catch((error) => [unreadable('trust', error)])
   const { restingVoidSettingLines } = await import('./void-settings/void-settings.ts')
   return [
     await diskLine(home),
@@ -34,6 +36,7 @@ export async function restingHealth(
     ...(await passphraseLines(home, options.passphrase)),
     ...certificate,
     ...anchors,
+    ...members,
     ...mailLines({ ...configuration, home }),
   ]
 }

@@ -21,6 +21,7 @@ import type { SQLInputValue } from 'node:sqlite'
 import { pathToFileURL } from 'node:url'
 import { type DocumentReader, describeError, Mutex, type SharedEntries } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
+import type { DocumentForm } from '@myelin/identity'
 import { Database, type Row, requireInPlace, syncInThread } from '@myelin/storage'
 import { HomeEntries } from './home-entries.ts'
 
@@ -199,6 +200,15 @@ const unableCodes: ReadonlySet<number> = new Set([8, 10, 14, 15])
 function isUnused(path: string): boolean {
   const sizeOf = (file: string) => statSync(file, { throwIfNoEntry: false })?.size ?? 0
   return sizeOf(path) <= 4096 && sizeOf(`${path}-wal`) === 0
+}
+
+/** The entries of a document in the database of a home that is not open. */
+export function storedEntries<Key extends string, Value>(
+  database: Database,
+  { path, decode }: DocumentForm<Key, Value>,
+): (readonly [Key, Value])[] {
+  const sql = 'SELECT text FROM entry WHERE document = ? AND text IS NOT NULL'
+  return database.rows(sql, [path]).flatMap(([text]) => [...decode(JSON.parse(String(text)))])
 }
 
 /** For a read-only disk, if no changes are waiting in the log. */

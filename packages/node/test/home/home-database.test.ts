@@ -87,9 +87,9 @@ test('a join token is good once, whichever process it is shown to', async () => 
   await one.tokens.issue({ ...issue, roles: ['member'], nowMs: 0 })
   const secret = new Uint8Array(32).fill(7)
   const random = { fill: <Bytes extends Uint8Array>(bytes: Bytes) => bytes.fill(7) as Bytes }
-  await one.tokens.issue({ ...issue, roles: ['worker'], nowMs: 0, random })
+  await one.tokens.issue({ ...issue, roles: ['observer'], nowMs: 0, random })
   const looked = other.tokens.look(secret, 1)
-  assert.deepEqual(looked.ok && looked.value.roles, ['worker'])
+  assert.deepEqual(looked.ok && looked.value.roles, ['observer'])
   assert.equal(other.tokens.redeem(secret, 1).ok, true)
   assert.deepEqual(one.tokens.redeem(secret, 1), { ok: false, fault: 'token_unknown' })
   assert.equal(one.tokens.openCount, 1)
@@ -129,7 +129,11 @@ test('documents of version 0.1 are taken over whole, and again when they are res
   write('join-tokens.json', { ['a'.repeat(64)]: { roles: ['worker'], expiresMs: 2 ** 40 } })
   write('peers.json', [{ agent: bob, addresses: ['/memory/bob'], isJoined: true }])
   const first = await open(path)
-  assert.deepEqual(first.trust.list(), [entry(bob, 'bob'), entry(carol)])
+  const members = [entry(bob, 'bob'), entry(carol)].map((one) => ({
+    ...one,
+    hasDefaultRoles: true,
+  }))
+  assert.deepEqual(first.trust.list(), members)
   assert.equal(first.tokens.openCount, 1)
   assert.equal((await PeerMemory.open(first.store)).get(bob)?.isJoined, true)
   assert.deepEqual(
@@ -154,7 +158,9 @@ test('where SQLite cannot work, documents are written whole', async () => {
     await home.trust.add(entry(bob))
     await home.close()
   }
-  assert.deepEqual(JSON.parse(readFileSync(join(path, 'trust.json'), 'utf8')), [entry(bob)])
+  assert.deepEqual(JSON.parse(readFileSync(join(path, 'trust.json'), 'utf8')), [
+    { ...entry(bob), hasDefaultRoles: false },
+  ])
 })
 
 test('a change costs no more in a large trust store than in a small one', {

@@ -37,7 +37,7 @@ async function openPair(mode: string, isMesh = false) {
   }
   const hosts: Awaited<ReturnType<typeof createAgent>>[] = []
   const [bank, shop] = [await open('bank'), await open('shop')]
-  await shop.join(await (hosts[0] ?? assert.fail()).invite())
+  await shop.join(await (hosts[0] ?? assert.fail()).invite(), { roles: ['subscriber'] })
   return Object.assign(opened, { bank, shop })
 }
 

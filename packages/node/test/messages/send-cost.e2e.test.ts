@@ -22,7 +22,7 @@ async function pair(t: TestContext) {
   const seen = { count: 0 }
   const take = () => void seen.count++
   receiver.handle('data', take)
-  await receiver.join(await sender.invite())
+  await receiver.join(await sender.invite({ roles: ['member'] }), { roles: ['member'] })
   await receiver.topics.subscribe('news/*', take).ready
   const records = () => sender.peers()[0]?.stats.recordsSent ?? 0
   const ways = {
@@ -88,7 +88,7 @@ for (const publications of [0, 50])
     const program = `
     const { createAgent } = await import(${JSON.stringify(import.meta.resolve('../../src/index.ts'))})
     const agent = await createAgent({ name: 'brief' })
-    const host = await agent.join(process.argv[1])
+    const host = await agent.join(process.argv[1], { roles: ['subscriber'] })
     await agent.ping(host)
     for (let call = 0; call < 50; call += 1) await agent.send(host, 'json', call)
     for (let call = 0; call < ${publications}; call += 1) await agent.topics.publish('news', new Uint8Array(9))
@@ -98,7 +98,7 @@ for (const publications of [0, 50])
       '--input-type=module',
       '-e',
       program,
-      await host.invite(),
+      await host.invite({ roles: ['publisher'] }),
     ]
     await promisify(execFile)(process.execPath, words)
     await eventually(() => count === 50 + publications)

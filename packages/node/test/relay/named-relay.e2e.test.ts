@@ -27,7 +27,7 @@ async function assertRoles(agent: NodeAgent, { id }: NodeAgent, roles: string[])
 
 for (const [setting, roles] of [
   ['relay.use', ['relay', 'worker']],
-  ['peers', ['member', 'worker']],
+  ['peers', ['peer', 'worker']],
 ] as const)
   test(`an agent in ${setting} keeps the roles of its mesh pass`, async () => {
     await using opened = new AsyncDisposableStack()
@@ -85,14 +85,16 @@ for (const reason of ['its token', 'a token for it', 'peers at a later start'] a
     const hub = await start({ listen, relay: { isOn: true } })
     const options = { home, listen, relay: { use: hub.addresses.slice(0, 1) } }
     let ann = await start(options)
-    if (reason === 'its token') await ann.join(await hub.invite())
-    else if (reason === 'a token for it') await hub.join(await ann.invite())
+    if (reason === 'its token')
+      await ann.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
+    else if (reason === 'a token for it')
+      await hub.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
     else {
       await hub.trust.add({ agent: ann.id, roles: ['member'], source: 'manual', addedMs: 0 })
       await ann.close()
       ann = await start({ ...options, peers: options.relay.use })
     }
-    await assertRoles(ann, hub, ['member', 'relay'])
+    await assertRoles(ann, hub, [/peers/.test(reason) ? 'peer' : 'member', 'relay'])
   })
 
 for (const [limit, settings] of [
@@ -109,7 +111,7 @@ for (const [limit, settings] of [
       [ann, bob],
       [bob, ann],
     ] as const) {
-      await one.join(await hub.invite())
+      await one.join(await hub.invite({ roles: ['member'] }), { roles: ['member'] })
       await one.trust.add({ agent: other.id, roles: ['member'], source: 'manual', addedMs: 0 })
     }
     const large = ann.mail.send(bob.id, 'data', new Uint8Array(1_500_000))

@@ -4,7 +4,7 @@
 import type { MessageTypes } from './message-types.ts'
 
 /** Those of the parts that every agent has. */
-const ownTypes: ReadonlySet<string> = new Set([
+export const ownTypes: ReadonlySet<string> = new Set([
   'mesh-certificate',
   'mesh-gossip',
   'mesh-links',

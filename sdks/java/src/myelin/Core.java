@@ -371,6 +371,12 @@ public final class Core {
             return this;
         }
 
+        /** Roles beside those that it has. */
+        public TrustAddParams addedRoles(List<String> addedRoles) {
+            fields.put("addedRoles", addedRoles);
+            return this;
+        }
+
         /** The fingerprint to pin, or {@code none} to forget the pin. */
         public TrustAddParams postQuantumKey(String postQuantumKey) {
             fields.put("postQuantumKey", postQuantumKey);

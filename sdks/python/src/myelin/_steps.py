@@ -51,7 +51,7 @@ class Steps:
         """Whether the agent lets a child begin in a span of this program."""
         self._job_id: str = received["id"]
         self._stack_separator: str | None = (
-            received.get("stackSeparator") if received.get("sharesStacks") else None
+            received.get("stackSeparator") if received.get("sharesStacks", True) else None
         )
         self._reports = reports
         self._host = host

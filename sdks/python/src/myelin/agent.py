@@ -449,7 +449,7 @@ class Agent:
     async def join(self, token: str, *, roles: Sequence[str] | None = None) -> Peer:
         """Joins the agent that has issued the token. From then on, both trust each other.
 
-        :param roles: what the other agent may do here; the default is ``member``.
+        :param roles: what the other agent may do here; the default is ``peer``.
         """
         return cast(Peer, await self.call("join", token=token, roles=roles and list(roles)))
 

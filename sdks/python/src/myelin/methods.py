@@ -197,11 +197,13 @@ class Methods(Caller):
         agent: str,
         name: str | None = None,
         roles: Sequence[str] | None = None,
+        added_roles: Sequence[str] | None = None,
         post_quantum_key: str | None = None,
     ) -> dict[str, Any]:
         """Trusts an agent, by its id or a multiaddr that ends in one. Only the program that has started
         the agent may call it.
 
+        :param added_roles: Roles beside those that it has.
         :param post_quantum_key: The fingerprint to pin, or ``none`` to forget the pin.
         """
         result: dict[str, Any] = await self._call(
@@ -209,6 +211,7 @@ class Methods(Caller):
             agent=agent,
             name=name,
             roles=roles,
+            addedRoles=added_roles,
             postQuantumKey=post_quantum_key,
         )
         return result

@@ -52,12 +52,12 @@ class SwarmNetwork:
     async def invite(self) -> str:
         """A token for one more member. Those that join with such tokens also trust each other."""
         await self.agent.start()
-        return await self.agent.invite(isSwarm=True)
+        return await self.agent.invite(roles=["member"], isSwarm=True)
 
     async def join(self, address: str) -> None:
-        """Joins the swarm of the agent that has issued this join token (``myelin invite --swarm``)."""
+        """Joins the swarm of the agent that has issued this join token (``invite``), as a member."""
         await self.agent.start()
-        await self.agent.join(address)
+        await self.agent.join(address, roles=["member"])
 
     async def members(self) -> list[Peer]:
         return await self.agent.peers()

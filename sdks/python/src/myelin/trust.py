@@ -28,7 +28,7 @@ class Trust:
         """Trusts an agent, or changes its name or roles.
 
         :param agent: its id, or an address that ends in ``/p2p/<agent id>``.
-        :param roles: by default those that it has, or ``member``.
+        :param roles: by default those that it has, or ``peer``.
         """
         if isinstance(roles, str):
             raise TypeError(f"roles must be a list, such as [{roles!r}]")

@@ -327,6 +327,8 @@ pub struct TrustAddParams {
     pub agent: String,
     pub name: Option<String>,
     pub roles: Option<Vec<String>>,
+    /// Roles beside those that it has.
+    pub added_roles: Option<Vec<String>>,
     /// The fingerprint to pin, or `none` to forget the pin.
     pub post_quantum_key: Option<String>,
 }
@@ -337,6 +339,7 @@ impl Encode for TrustAddParams {
             .with("agent", &self.agent)
             .with("name", &self.name)
             .with("roles", &self.roles)
+            .with("addedRoles", &self.added_roles)
             .with("postQuantumKey", &self.post_quantum_key)
             .end()
     }

@@ -24,8 +24,13 @@ export const trustAdd = defineCommand({
       short: 'r',
       value: 'ROLE',
       repeats: true,
-      describes:
-        'Role, which says what it may do: member (default), worker, coordinator or observer.',
+      describes: 'Its roles: peer (default), worker, approver, subscriber, member or others.',
+    },
+    'add-role': {
+      kind: 'text',
+      value: 'ROLE',
+      repeats: true,
+      describes: 'Role to give it beside those that it has.',
     },
     'post-quantum-key': {
       kind: 'text',
@@ -42,6 +47,7 @@ export const trustAdd = defineCommand({
   examples: [
     'myelin trust add 12D3KooW… --name bob',
     'myelin trust add /ip4/192.0.2.1/tcp/4001/p2p/12D3KooW… --role worker',
+    'myelin trust add 12D3KooW… --add-role approver',
   ],
   run: async ({ operands, options, environment, output, signal }) => {
     const settings = await loadAgentSettings({ options, environment })
@@ -52,6 +58,7 @@ export const trustAdd = defineCommand({
       agent: operands.agent,
       ...(options.name !== undefined && { name: options.name }),
       ...(options.role.length > 0 && { roles: [...options.role] }),
+      ...(options['add-role'].length > 0 && { addedRoles: [...options['add-role']] }),
     }
     const { agent, name, roles, source, postQuantum } = await control.call(
       'trust-add',

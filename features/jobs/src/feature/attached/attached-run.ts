@@ -72,7 +72,7 @@ export function relayedAttempt(given: RelayedLease, parts: RunParts): Attempt {
     waits: { parent: currentJob },
     admission,
     kept,
-    sharesStacks,
+    sharesStacks: () => sharesStacks,
     reports,
     tracer: programTracer,
     // The agent signs the result and checks the senders of messages.

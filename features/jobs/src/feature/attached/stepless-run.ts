@@ -49,8 +49,7 @@ export async function runJob(given: GivenJob, parts: RunParts): Promise<void> {
     const isFinal = thrown instanceof Refusal
     if (!isFinal && !stop.signal.aborted)
       logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(thrown) })
-    const isShared = !isFinal && 'sharesStacks' in given && given.sharesStacks === true
-    const { error, stack } = isShared ? detailsOf(thrown) : { error: reasonOf(thrown), stack: '' }
+    const { error, stack } = isFinal ? { error: reasonOf(thrown), stack: '' } : detailsOf(thrown)
     ending = { error: failureText(given, error, stack), isFinal }
   }
   // The agent hands the job over, and would count an error that came first as a failure.

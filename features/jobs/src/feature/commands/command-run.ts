@@ -1,7 +1,7 @@
 // One job as one run of a command.
 
 import { once } from 'node:events'
-import { describeError } from '@myelin/base'
+import { causeSeparator, describeError } from '@myelin/base'
 import type { Environment, Group, ProcessGroups } from '@myelin/command/processes'
 import { reasonLengthMax } from '../../limits.ts'
 import type { jobVariables } from '../names.ts'
@@ -94,7 +94,7 @@ export async function runCommand(terms: CommandTerms, parts: RunParts): Promise<
     const how = code === null ? `was killed by ${killer}` : `has ended with the exit code ${code}`
     const words = tail.trim().toWellFormed()
     return {
-      error: `the command ${how}${words === '' ? '' : `: ${words}`}`,
+      error: `the command ${how}${words === '' ? '' : causeSeparator + words}`,
       stack: words,
       isTemporary: code === temporaryFailure,
     }

@@ -3,7 +3,7 @@
 // With a robust rule, a question is not repeated for a site that fails it, and that site waits for the next round.
 
 import { type Clock, describeError, hexEncode, type Random, type Result } from '@myelin/base'
-import { type Agent, FabricError, type Received, Refusal } from '@myelin/fabric'
+import { type Agent, FabricError, type Received, Refusal, refuseDispatcher } from '@myelin/fabric'
 import { shown } from '@myelin/tables'
 import type { Coordination } from '@myelin/wire'
 import { LearningError } from '../../errors.ts'
@@ -166,6 +166,7 @@ export class SiteRoster implements Disposable {
     if (payload.action !== actions.here)
       throw new Refusal('this training is on tables; join it with --data TABLE.csv')
     const [known, refusal] = [this.#roster.find(from), this.#roster.refusals.get(from)]
+    if (known === undefined) refuseDispatcher(this.#parts.agent, from)
     if (refusal !== undefined) throw new Refusal(`this site is left out: it ${refusal}`)
     const told = presenceOf(payload.body)
     // Sites are named after their files by default, and those often have the same name.

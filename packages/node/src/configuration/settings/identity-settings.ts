@@ -93,7 +93,7 @@ export const certificatesSettings = group(
       { choices: ['soft', 'hard', 'off'], default: 'soft' },
     ),
     roles: texts('Roles of agents that are admitted by their certificate alone.', {
-      default: ['member'],
+      default: ['certified'],
       form: roleForm,
       itemsMax: 16,
     }),

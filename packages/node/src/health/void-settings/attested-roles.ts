@@ -10,7 +10,7 @@ export function voidByWiderRoles({ configuration, rules }: SettingFacts): VoidSe
   return attestationBypasses(configuration, () => rules.policy).map((source) => ({
     kind: 'unprotected',
     settings: ['certificates.attestedRoles'],
-    reason: `because ${source} gives peers without attestation every right of an attested role`,
+    reason: `because ${source} gives peers without attestation the rights of an attested role`,
     mend: `add those roles to certificates.attestedRoles, or name a narrower one in ${source}`,
   }))
 }
@@ -29,8 +29,12 @@ export function attestationBypasses(
   }
   return Object.entries(sources).flatMap(([source, roles]) => {
     const open = roles.filter((role) => !attestedRoles.includes(role))
+    // Reserving `member` is meant to keep other certified agents out, but the default lets them in.
+    const isDefaultOpen =
+      attestedRoles.includes('member') && open.includes('certified') && roles.length === 1
     const isBypass =
-      open.length > 0 && attestedRoles.some((role) => isCovered(policyOf(), role, open))
+      isDefaultOpen ||
+      (open.length > 0 && attestedRoles.some((role) => isCovered(policyOf(), role, open)))
     return isBypass ? source : []
   })
 }

@@ -160,12 +160,6 @@ export function workRows({ files, peer }: Scene): Rows {
     const signal = AbortSignal.timeout(3000)
     return await succeeds(peer.jobs.submit('shared', 0, { at: agent.id, signal }))
   }
-  const storesStack = async ({ jobs }: NodeAgent): Promise<boolean> => {
-    jobs.work('failing', () => Promise.reject(new Error('no paper')))
-    const job = await jobs.submit('failing', 0, { attempts: 1 })
-    await succeeds(job.result())
-    return (await job.status()).stack !== undefined
-  }
   const lacksKey = ({ jobs }: NodeAgent): Promise<boolean> =>
     jobs.submit('q', 0, { at: 'redis://127.0.0.1:1', signal: AbortSignal.timeout(1000) }).then(
       () => false,
@@ -174,7 +168,6 @@ export function workRows({ files, peer }: Scene): Rows {
   return {
     'jobs.keyFile': { value: files.secret, effect: [lacksKey, true, false] },
     'jobs.servesPeers': { value: false, effect: [servesPeer, true, false] },
-    'jobs.sharesStacks': { value: false, effect: [storesStack, true, false] },
     'topics.keyFile': {
       value: files.secret,
       namedUnless: { 'topics.broker': 'redis://127.0.0.1:1' },
