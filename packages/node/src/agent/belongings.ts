@@ -20,6 +20,7 @@ import { openAgentAudit } from '../audit/agent-audit.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { httpRules } from '../configuration/http-rules.ts'
+import { featureList } from '../features/feature-list.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
 import { type Home, openHome } from '../home/home.ts'
 import { claimHome } from '../home/home-claim.ts'
@@ -81,7 +82,8 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   if (passphrase !== undefined && !creation.isCommand) {
     const { encryptHome } = await import('../home/home-encryption.ts')
     const folder = options.store === undefined ? configuration.home : undefined
-    if (await encryptHome({ store: home.store, folder, passphrase, random }))
+    const stores = featureList(options.features).flatMap((feature) => feature.stores ?? [])
+    if (await encryptHome({ store: home.store, folder, stores, passphrase, random }))
       logger.log('info', 'home-encrypted', { reason: 'each later start needs this passphrase' })
   }
   const certificates = opened.use(

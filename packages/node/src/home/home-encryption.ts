@@ -1,10 +1,11 @@
-// Encrypts the keys of a home that was created without a passphrase, and those of the homes inside
-// it. Each file is replaced atomically, and the agent's own key comes last. So after a crash that key
+// Encrypts the keys of a home that was created without a passphrase, and those of the homes that its
+// features keep. Each file is replaced atomically, and the agent's own key comes last. So after a crash that key
 // is still plain, and the next start with the passphrase finishes the work.
 
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Random, Store } from '@myelin/base'
+import { type FeatureStore, isInStore } from '@myelin/feature'
 import { readStoredKey, type StoredKey } from '@myelin/identity'
 import { keyFileName, staticKeyFileName } from './agent-keys.ts'
 
@@ -12,6 +13,8 @@ export interface HomeEncryption {
   readonly store: Store
   /** The folder of the store, if it has one. */
   readonly folder: string | undefined
+  /** A home in any other folder is that of another agent, and stays as it is. */
+  readonly stores: readonly FeatureStore[]
   readonly passphrase: string
   readonly random: Random
 }
@@ -27,11 +30,17 @@ const leftoverForm = /\.key\.[0-9a-f]+\.tmp$/
 export async function encryptHome(parts: HomeEncryption): Promise<boolean> {
   const { store, folder, passphrase, random } = parts
   if (!(await hasPlainKey(store))) return false
-  const keys = [...(await keysOf(store)).values()]
+  const all = await keysOf(store)
+  const others = [...all.keys()]
+    .filter((path) => isOwn(path) && folderOf(path) !== '')
+    .filter((path) => !parts.stores.some((one) => isInStore(one, path)))
+    .map(folderOf)
+  const isOurs = (path: string): boolean => !others.some((one) => path.startsWith(one))
+  const keys = [...all].flatMap(([path, key]) => (isOurs(path) ? key : []))
   for (const key of keys) key.check(passphrase)
   if (folder !== undefined)
     for (const name of await readdir(folder, { recursive: true }))
-      if (leftoverForm.test(name)) await rm(join(folder, name), { force: true })
+      if (leftoverForm.test(name) && isOurs(name)) await rm(join(folder, name), { force: true })
   for (const key of keys) if (!key.isEncrypted) await key.encrypt(passphrase, random)
   return true
 }
@@ -58,8 +67,6 @@ async function keysOf(store: Store): Promise<Map<string, StoredKey>> {
   const paths = (await store.list('')).filter((path) =>
     /^(?:[\w-][\w.-]*\/)*[\w-][\w.-]*\.key$/.test(path),
   )
-  const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
-  const isOwn = (path: string): boolean => ownKeyNames.includes(path.slice(folderOf(path).length))
   const own = paths
     .filter(isOwn)
     .sort((one, other) => folderOf(other).length - folderOf(one).length)
@@ -70,4 +77,12 @@ async function keysOf(store: Store): Promise<Map<string, StoredKey>> {
     if (key !== undefined) keys.set(path, key)
   }
   return keys
+}
+
+function folderOf(path: string): string {
+  return path.slice(0, path.lastIndexOf('/') + 1)
+}
+
+function isOwn(path: string): boolean {
+  return ownKeyNames.includes(path.slice(folderOf(path).length))
 }

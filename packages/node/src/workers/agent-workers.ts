@@ -22,6 +22,7 @@ import type { CreateAgentOptions } from '../agent/create-options.ts'
 import { checkFipsMode } from '../agent/fips-start.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { httpRules } from '../configuration/http-rules.ts'
+import { builtInFeatures } from '../features/feature-list.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
 import { openHome } from '../home/home.ts'
 import { encryptHome } from '../home/home-encryption.ts'
@@ -109,6 +110,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
     await encryptHome({
       store: home.store,
       folder: configuration.home,
+      stores: builtInFeatures.flatMap((feature) => feature.stores ?? []),
       passphrase,
       random: systemRandom,
     })

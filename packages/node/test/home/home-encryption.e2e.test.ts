@@ -45,6 +45,14 @@ test('a start with a passphrase leaves no readable key, and the same agent', slo
   assert.deepEqual(await Promise.all(stores.map((store) => keyOf(store, passphrase))), keys)
 })
 
+test('the home of another agent in the same folder stays as it is', slow, async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-encrypt-'))
+  const [home, other] = [folder.path, join(folder.path, 'other')]
+  for (const path of [home, other]) await (await openHome({ path, random })).close()
+  await (await createAgent({ home, passphrase })).close()
+  assert.deepEqual([await hasPassphrase(home), await hasPassphrase(other)], [true, false])
+})
+
 test('after a crash in the middle, only the same passphrase finishes the work', slow, async () => {
   const store = memoryStore()
   await (await openHome({ store, random })).close()
@@ -52,7 +60,7 @@ test('after a crash in the middle, only the same passphrase finishes the work', 
   let writes = 0
   const put: Store['put'] = (path, bytes) =>
     ++writes > 1 ? Promise.reject(new Error('crash')) : store.put(path, bytes)
-  const parts = { store, folder: undefined, passphrase, random }
+  const parts = { store, folder: undefined, stores: [], passphrase, random }
   await assert.rejects(encryptHome({ ...parts, store: { ...store, put } }), /crash/)
   await assert.rejects(encryptHome({ ...parts, passphrase: 'a typo' }), {
     code: 'IDENTITY_PASSPHRASE',
