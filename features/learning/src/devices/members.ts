@@ -4,7 +4,7 @@
 import type { Store } from '@myelin/base'
 import { checkedPredicate } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
-import { Refusal } from '@myelin/fabric'
+import { Refusal, refuseDispatcher } from '@myelin/fabric'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { demand } from '../errors.ts'
 import { Attempt, type AttemptTerms, notify } from './attempt.ts'
@@ -76,6 +76,7 @@ export class Members {
   async take(from: AgentId, message: Upward): Promise<void> {
     if (!this.#admits(from)) throw new Refusal('this agent is not admitted to the session')
     const isNew = !this.#missed.has(from)
+    if (isNew) refuseDispatcher(this.#channel.agent, from)
     if (isNew) await this.#add(from)
     this.#missed.set(from, message.kind === 'leave' ? missedCallsMax : 0)
     const attempt = this.#attempt
