@@ -132,7 +132,7 @@ export {
 } from './trust/join-token.ts'
 export { MeshKey, type MeshKeyFault } from './trust/mesh-key.ts'
 export type { MeshMembership, MeshPassFault } from './trust/mesh-pass.ts'
-export { holderEntry, issuerEntry, rolesOr } from './trust/new-entries.ts'
+export { changedRoles, holderEntry, issuerEntry, rolesOr } from './trust/new-entries.ts'
 export { decodeTokenText, encodeTokenText, type TokenTextFault } from './trust/token-text.ts'
 export {
   hasFixedRoles,

@@ -16,6 +16,8 @@ export interface TrustEntry {
   readonly roles: readonly string[]
   /** Set if nobody has named the roles. */
   readonly hasDefaultRoles?: true
+  /** Set if its named roles add to those of a pass, a certificate or a later token, as default roles do. */
+  readonly isAdditive?: true
   /** How the agent was added. */
   readonly source: 'manual' | 'token' | 'configuration' | 'mesh'
   /** When the agent was added, as Unix time in ms. */
@@ -39,9 +41,9 @@ export function isOnlyRelay(entry: TrustEntry | undefined): boolean {
   return entry?.source === 'configuration' && entry.roles.join() === 'relay'
 }
 
-/** Whether an operator has named the roles by hand. Then no token, pass or certificate adds any. */
-export function hasFixedRoles({ source, hasDefaultRoles }: TrustEntry): boolean {
-  return source === 'manual' && hasDefaultRoles !== true
+/** Whether the roles of an entry are the whole list. Then no token, pass or certificate adds any. */
+export function hasFixedRoles({ source, hasDefaultRoles, isAdditive }: TrustEntry): boolean {
+  return (source === 'manual' || source === 'token') && !hasDefaultRoles && !isAdditive
 }
 
 /** `removed`: the agent was removed on purpose. `lapsed`: the reason for the trust has ended. */

@@ -76,7 +76,7 @@ async function carryOverTrust(
 
 /** What both entries allow. */
 function narrowed(stored: TrustEntry, later: TrustEntry): TrustEntry | undefined {
-  const { swarm, hasDefaultRoles, ...entry } = stored
+  const { swarm, hasDefaultRoles, isAdditive, ...entry } = stored
   const common = entry.roles.filter((role) => later.roles.includes(role))
   const arePeers = [entry, later].every(
     ({ roles }) => roles.includes(peerRole) || roles.includes('member'),
@@ -89,7 +89,9 @@ function narrowed(stored: TrustEntry, later: TrustEntry): TrustEntry | undefined
     ...entry,
     roles,
     // Otherwise a pass or a certificate would give back what the operator has taken.
-    ...(hasFixedRoles(later) ? { source: 'manual' } : hasDefaultRoles && { hasDefaultRoles }),
+    ...(hasFixedRoles(later) && entry.source === 'configuration' && { source: 'manual' }),
+    ...(!hasFixedRoles(later) && hasDefaultRoles && { hasDefaultRoles }),
+    ...(!hasFixedRoles(later) && isAdditive && { isAdditive }),
     ...(swarm !== undefined && swarm === later.swarm && { swarm }),
     ...(introducedBy !== undefined && { introducedBy }),
   }

@@ -8,10 +8,10 @@ import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '
 import {
   type AgentId,
   capabilityNames,
+  changedRoles,
   decodeJoinToken,
   hasFixedRoles,
   peerRole,
-  rolesOr,
   type TrustEntry,
 } from '@myelin/identity'
 import { capabilitiesOf, nameText } from '@myelin/identity/x509'
@@ -240,19 +240,15 @@ async function trustAdd(
   if (id === agent.id) throw peerFault(`${id} is this agent itself; name another agent`)
   const old = agent.trust.get(id)
   requireRoles(agent, [...(roles ?? []), ...(addedRoles ?? [])])
-  // The roles of a pass must not outlast it, unless the operator names them.
-  const isPlain = old?.source === 'token' && old.roles.join() === peerRole
-  const isUnnamed = old === undefined || old.hasDefaultRoles || old.source === 'mesh' || isPlain
-  const present = roles ?? (isUnnamed ? undefined : old.roles) ?? (keyed && !old ? [] : undefined)
-  const all = addedRoles && [...new Set([...(roles ?? grantedRoles(agent, id)), ...addedRoles])]
+  // An onion service keeps the roles that its name gives it.
+  const named = roles ?? (keyed && !old ? [] : undefined)
   const kept = name === undefined ? old?.name : requireName(agent, name, id)
   const entry: TrustEntry = {
     agent: id,
     ...(kept === undefined ? {} : { name: kept }),
-    ...rolesOr(all ?? present, old),
+    ...changedRoles(old, { named, added: addedRoles }),
     source: 'manual',
     addedMs: clock.wallMs(),
-    ...(old?.swarm === 'member' && { swarm: old.swarm }),
   }
   // The pin comes first, so that the agent is never trusted without it.
   if (postQuantumKey !== undefined) await setPin(agent, id, postQuantumKey)
@@ -270,12 +266,8 @@ async function trustAdd(
 /** A pass, a certificate or the name of an onion service may give more than the entry has. */
 function rolesOf(agent: CallParts['agent'], entry: TrustEntry): readonly string[] {
   const isOpen = entry.roles.length === 0 || (entry.source !== 'mesh' && !hasFixedRoles(entry))
-  return isOpen ? grantedRoles(agent, entry.agent) : entry.roles
-}
-
-function grantedRoles(agent: CallParts['agent'], id: AgentId): readonly string[] {
-  const verdict = agent.security.access.judge.preview(id)
-  return verdict.isAdmitted ? verdict.roles : (agent.trust.get(id)?.roles ?? [])
+  const verdict = isOpen ? agent.security.access.judge.preview(entry.agent) : undefined
+  return verdict?.isAdmitted ? verdict.roles : entry.roles
 }
 
 async function trustPin(

@@ -97,6 +97,30 @@ test('a member of the mesh stays one when it is named, or joins with a plain tok
   assert.deepEqual(all(), ['member', 'member', 'member'])
 })
 
+test('an added role does not make the roles of a pass permanent', async (t) => {
+  const mesh = { key: MeshKey.generate(systemRandom).toText(), admission: 'accept' } as const
+  const [host, laptop] = [await boot(t, { mesh }), await boot(t, { mesh })]
+  await laptop.connect(host.addresses[0] as string)
+  const { roles } = await trustAdd(host, { agent: laptop.id, addedRoles: ['approver'] })
+  assert.deepEqual(
+    [roles, host.trust.get(laptop.id)?.roles],
+    [['approver', 'member'], ['approver']],
+  )
+})
+
+test('a pass adds nothing to roles that were fixed by hand, or stored by an earlier version', async (t) => {
+  const mesh = { key: MeshKey.generate(systemRandom).toText(), admission: 'accept' } as const
+  const [old, demoted, store] = [await boot(t, { mesh }), await boot(t, { mesh }), memoryStore()]
+  const entry = { agent: old.id, roles: ['worker'], source: 'token', addedMs: 1 }
+  await store.put('trust.json', utf8Encode(JSON.stringify([entry])))
+  const host = await boot(t, { mesh, store })
+  await host.trust.add({ agent: demoted.id, roles: ['observer'] })
+  await host.join(await demoted.invite(), { roles: ['observer'] })
+  await old.connect(host.addresses[0] as string)
+  await eventually(() => rolesAt(host, old) !== undefined)
+  assert.deepEqual([rolesAt(host, old), rolesAt(host, demoted)], ['worker', 'observer'])
+})
+
 test('the trust of a join outlasts an entry in peers, on both sides', async (t) => {
   const [store, other] = [memoryStore(), await boot(t)]
   for (const isIssuer of [true, false]) {
