@@ -37,7 +37,9 @@ async function openPair(mode: string, isMesh = false) {
   }
   const hosts: Awaited<ReturnType<typeof createAgent>>[] = []
   const [bank, shop] = [await open('bank'), await open('shop')]
-  await shop.join(await (hosts[0] ?? assert.fail()).invite(), { roles: ['subscriber'] })
+  await shop.join(await (hosts[0] ?? assert.fail()).invite({ roles: ['member'] }), {
+    roles: ['member'],
+  })
   return Object.assign(opened, { bank, shop })
 }
 

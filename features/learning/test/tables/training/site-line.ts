@@ -19,6 +19,7 @@ export function siteLine(names: string, answer: Answer) {
   const present = new Map<string, Partial<Presence>>(Array.from(names, (name) => [name, {}]))
   let hear: ((message: object) => void) | undefined
   const agent = {
+    peers: () => [],
     handle(_type: string, handler: typeof hear) {
       hear = handler
       return new DisposableStack()
