@@ -69,7 +69,9 @@ test("an invited worker takes the answer of the keeper's approver once it lets t
   worker.jobs.work('refund', async ({ receive }) => (await receive('approve'))?.from, { at })
   const job = await customer.jobs.submit('refund', 0, { at })
   await job.send('approve', 'yes')
-  await eventually(async () => /add-role approver/.test((await job.status()).error ?? ''))
+  await eventually(async () =>
+    /being the submitter gives no right/.test((await job.status()).error ?? ''),
+  )
   await (await approver.jobs.get(job.id, { at })).send('approve', 'yes')
   assert.equal(await job.result(), approver.id)
 })

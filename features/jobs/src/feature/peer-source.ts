@@ -147,7 +147,7 @@ export class PeerSource implements JobSource {
     if (!this.#mayGive())
       throw jobError(
         'JOB_FORBIDDEN',
-        `no role of ${keeper} here receives "${workType}" about "${resourceOf(queue)}"`,
+        `no role of ${keeper} here receives "${workType}" about "${resourceOf(queue)}"; to grant it, run: myelin trust add ${keeper} --add-role dispatcher`,
       )
     const rpc = await openRpc(host, keeper, workType)
     try {

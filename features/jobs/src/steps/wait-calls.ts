@@ -1,7 +1,7 @@
 // The sleeps, waits for messages and children of one run, and whether each has ended.
 
 import { emptyBytes, isDate } from '@myelin/base'
-import type { JobOrder } from '../backend.ts'
+import type { JobOrder, Lease } from '../backend.ts'
 import { asMisfit, hasCode, type JobError, jobError } from '../errors.ts'
 import type { NewEntry } from '../journal.ts'
 import * as limits from '../limits.ts'
@@ -28,9 +28,6 @@ interface Deadline {
   untilMs(): number
   isOver(): boolean
 }
-
-const mendOfRight =
-  '; name that sender in the wait, or run at the worker: myelin trust add SENDER --add-role approver'
 
 export class WaitCalls {
   /** Why the last message that fitted an open wait was left aside. */
@@ -184,7 +181,7 @@ export class WaitCalls {
         this.remark = undefined
         return at
       }
-      this.remark = `a message "${wait.type}" ${fault ?? refusalOf(wait, message)}`
+      this.remark = `a message "${wait.type}" ${fault ?? refusalOf(wait, message, this.#journal.host.lease)}`
       if (fault !== undefined) continue
       wait.refusedMs = Math.max(wait.refusedMs ?? 0, index.entries[at]?.atMs ?? 0)
       // So that the next answer is not refused as a second one.
@@ -210,7 +207,7 @@ export class WaitCalls {
     inbox.take(message, wait.name)
     if (await this.#accepts(wait, source, true))
       return { ...bare, value: message.value, from: message.from }
-    const why = `a message "${wait.type}" ${refusalOf(wait, message)}`
+    const why = `a message "${wait.type}" ${refusalOf(wait, message, this.#journal.host.lease)}`
     // A sender that has lost its right says nothing about the code.
     throw wait.from?.includes(message.from) === false ? misfit(wait, why) : unreplayable(wait, why)
   }
@@ -253,8 +250,15 @@ function isCancellation(outcome: StoredOutcome | undefined): outcome is StoredOu
   return outcome?.fault?.code === 'JOB_CANCELLED'
 }
 
-function refusalOf({ from }: Receiving, message: VerifiedMessage): string {
-  return `is from ${message.from}, whose messages this worker does not accept${from ? '' : mendOfRight}`
+function refusalOf(wait: Receiving, { from }: VerifiedMessage, lease: Lease): string {
+  const refusal = `is from ${from}, whose messages this worker does not accept`
+  if (wait.from !== undefined) return refusal
+  // A hint must not lead the operator to let a customer approve its own job.
+  const isKeeper = lease.admits === undefined && from === lease.from
+  if (from === lease.submitter && !isKeeper)
+    return `${refusal}, because being the submitter gives no right to approve`
+  const grant = (agent: string): string => `myelin trust add ${agent} --add-role approver`
+  return `${refusal}; to accept that agent, run at the worker: ${grant(from)}; for all approvers of the keeper: ${grant('KEEPER')}`
 }
 
 function unreplayable({ name }: Receiving, why: string): JobError {
