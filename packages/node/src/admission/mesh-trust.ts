@@ -68,6 +68,7 @@ export class MeshTrust implements Disposable {
   /** The passes of agents whose stored entry takes none of their roles. */
   readonly #passes = new Map<AgentId, { roles: readonly string[]; expiresMs: number }>()
   readonly #watchers = new Set<() => void>()
+  readonly #trustWatch: Disposable
   #timer: Timer | undefined
   #dueMs = Number.POSITIVE_INFINITY
   #lookAtSize = lookEvery
@@ -77,6 +78,12 @@ export class MeshTrust implements Disposable {
   constructor(parts: MeshTrustParts) {
     this.#key = parts.key
     this.#parts = parts
+    this.#trustWatch = parts.trust.watch((agent, before, change) => {
+      // The pass still counts when a stored entry takes the place of the lent one.
+      if (change !== 'added' || before?.expiresMs === undefined) return
+      if (parts.trust.get(agent)?.source !== 'mesh')
+        this.#notePass(agent, { roles: before.roles, expiresMs: before.expiresMs })
+    })
   }
 
   get path(): string | undefined {
@@ -160,6 +167,7 @@ export class MeshTrust implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timer?.cancel()
+    this.#trustWatch[Symbol.dispose]()
     this.#key[Symbol.dispose]()
     this.#oldKeys.dispose()
   }
