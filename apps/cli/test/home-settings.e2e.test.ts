@@ -128,6 +128,16 @@ test("a training does not start without the requirements of the folder's agent",
   assert.match(await within.line(/error|myelin-join-/), /myelin-join-/)
 })
 
+test('a swarm of own processes runs in a folder with requirements', slow, async () => {
+  const { cwd, done } = folder()
+  await done('init')
+  appendFileSync(join(cwd, 'myelin.toml'), strict)
+  const rows = Array.from({ length: 200 }, (_, at) => `${at % 17},${(at % 17) * 3 + (at % 5)}`)
+  writeFileSync(join(cwd, 'fees.csv'), ['size,fee', ...rows].join('\n'))
+  for (const data of ['--examples 200', '--data fees.csv --target fee'])
+    assert.equal(JSON.parse(await done(`swarm --agents 1 --rounds 1 --json ${data}`)).agents, 1)
+})
+
 test('a service gets the options of the cryptography, and no others', () => {
   const NODE_OPTIONS =
     '--require "x --force-fips" --enable_fips --openssl-config "/etc/my ssl.cnf" --inspect'

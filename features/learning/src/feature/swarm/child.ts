@@ -33,8 +33,8 @@ export class Child {
     const child = spawn(own.program, [...own.words, ...words], {
       // A child can tell by the channel that this process was killed.
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
-      // Others work only for a coordinator of this machine, which has to meet the requirements of the folder.
-      env: { ...process.env, _MYELIN_OWN_CHILD: words[1] === 'coordinate' ? undefined : '1' },
+      // It meets only this process and its children, so the folder's requirements do not concern it.
+      env: { ...process.env, _MYELIN_OWN_CHILD: '1' },
       windowsHide: true,
     }) as ChildProcessWithoutNullStreams
     this.#process = child

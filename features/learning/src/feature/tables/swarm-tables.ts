@@ -26,7 +26,7 @@ export async function swarmOnTable(
   parts: { readonly host: TrainingHost; readonly output: Output; readonly signal: AbortSignal },
   record?: (terms: { readonly rounds: number; readonly wanted: number }) => Promise<TableRecorder>,
 ): Promise<void> {
-  const { output } = parts
+  const { host, output } = parts
   const { data, save, report: page } = options
   const plan = tablePlanOf(options)
   if (data === undefined) throw usageError('name the table with --data FILE')
@@ -43,6 +43,7 @@ export async function swarmOnTable(
     { plan, own, home: undefined, listen: [], tokens: 0 },
     {
       ...parts,
+      host: { ...host, createAgent: (given) => host.createAgent(given, { isLocal: true }) },
       note,
       onTurn: recorder?.onTurn,
       say: (line) => {
