@@ -79,7 +79,7 @@ export class MeshTrust implements Disposable {
     this.#key = parts.key
     this.#parts = parts
     this.#trustWatch = parts.trust.watch((agent, before, change) => {
-      // The pass still counts when a stored entry takes the place of the lent one.
+      // The pass still counts when a stored entry replaces the lent one.
       if (change !== 'added' || before?.expiresMs === undefined) return
       if (parts.trust.get(agent)?.source !== 'mesh')
         this.#notePass(agent, { roles: before.roles, expiresMs: before.expiresMs })
