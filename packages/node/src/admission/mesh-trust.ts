@@ -3,7 +3,8 @@
 // its mesh trusts none of the members.
 
 import { isDeepStrictEqual } from 'node:util'
-import { type Clock, equalBytes, type Random, type Timer } from '@myelin/base'
+import type { Clock, Random, Timer } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
 import type { SecurityLog } from '@myelin/guard'
 import {
   type AgentId,
@@ -97,7 +98,7 @@ export class MeshTrust implements Disposable {
   /** Takes over a key, and ends the trust in all passes of the old one. Returns false if it is the same. */
   replaceKey(key: MeshKey): boolean {
     const { trust } = this.#parts
-    if (equalBytes(key.rendezvous, this.#key.rendezvous)) {
+    if (equalConstantTime(key.rendezvous, this.#key.rendezvous)) {
       key[Symbol.dispose]()
       return false
     }
