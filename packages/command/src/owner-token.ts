@@ -1,7 +1,7 @@
 // The token with which the user who has started a local HTTP server calls it. It is new at each start,
 // and stands in a file that other users cannot read, because the output of a service ends up in logs.
 
-import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { writeFileAtomic } from '@myelin/base/system'
 
@@ -15,8 +15,7 @@ export async function publishToken(token: string, path: string): Promise<Disposa
   return { [Symbol.dispose]: () => rmSync(path, { force: true }) }
 }
 
-/** Compares the field Authorization of a request in constant time. */
-export function isSameToken(authorization: string | undefined, token: string): boolean {
-  const given = /^Bearer +(\S+)$/i.exec(authorization ?? '')?.[1] ?? ''
-  return timingSafeEqual(hash('sha256', given, 'buffer'), hash('sha256', token, 'buffer'))
+/** The token in the field Authorization of a request, or an empty text. */
+export function bearerOf(authorization = ''): string {
+  return /^Bearer +(\S+)$/i.exec(authorization)?.[1] ?? ''
 }

@@ -5,8 +5,10 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
+import { utf8Encode } from '@myelin/base'
 import { CliError, usageError } from '@myelin/command'
-import { generateToken, isSameToken } from '@myelin/command/owner-token'
+import { bearerOf, generateToken } from '@myelin/command/owner-token'
+import { equalConstantTime } from '@myelin/crypto'
 import { agentNameRule, readAgentName } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 
@@ -59,10 +61,10 @@ export class CallerTokens {
     const socket = request.socket as Partial<TLSSocket>
     const subject = socket.authorized ? socket.getPeerCertificate?.().subject : undefined
     if (typeof subject?.CN === 'string') return readAgentName(subject.CN)
-    if (isSameToken(request.headers.authorization, this.#ownToken)) return 'local'
+    const token = bearerOf(request.headers.authorization)
+    if (equalConstantTime(utf8Encode(token), utf8Encode(this.#ownToken))) return 'local'
     const digests = this.#current() ?? {}
-    const token = /^Bearer +([\w.~+/=-]{1,512})$/i.exec(request.headers.authorization ?? '')?.[1]
-    const digest = token === undefined ? '' : digestOf(token)
+    const digest = digestOf(token)
     return Object.hasOwn(digests, digest) ? digests[digest] : undefined
   }
 

@@ -35,14 +35,13 @@ export const bridgeHttp = defineBridge({
     await context.host.runService(context, async (agent) => {
       const { httpBridge } = await import('../../http-bridge.ts')
       const { systemClock: clock } = await import('@myelin/base/system')
-      const { generateToken, isSameToken, publishToken } = await import(
-        '@myelin/command/owner-token'
-      )
+      const { bearerOf, generateToken, publishToken } = await import('@myelin/command/owner-token')
+      const { equalConstantTime } = await import('@myelin/crypto')
       const { crossingOf } = await import('../bridge-agent.ts')
       const crossing = crossingOf(agent, options.type)
       const token = given ?? generateToken()
       const admits = (request: IncomingMessage): boolean =>
-        isSameToken(request.headers.authorization, token)
+        equalConstantTime(Buffer.from(bearerOf(request.headers.authorization)), Buffer.from(token))
       const logger = await context.host.warningLogger(output)
       const bridge = await httpBridge({ crossing, clock, host, port, admits, logger }).catch(
         (error: NodeJS.ErrnoException) => {
