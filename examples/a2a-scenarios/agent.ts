@@ -18,7 +18,8 @@ export function openScenarios(port: number): Promise<A2aHttpServer> {
   const agents = [{ path: '', card, worker: scenarioWorker }]
   // The kit listens for notifications on this machine.
   const hooks = { allowed: ['127.0.0.1', 'localhost'] }
-  return serveA2a({ port, agents, clock, logger: silentLogger, hooks })
+  // It sends no token, and the scenarios have no effect, so everyone may call.
+  return serveA2a({ port, agents, clock, logger: silentLogger, hooks, callerOf: () => 'kit' })
 }
 
 if (import.meta.main) {

@@ -35,12 +35,10 @@ export interface AgentsServerOptions {
   readonly logger: Logger
 }
 
-export interface A2aHttpServer extends AsyncDisposable {
-  readonly url: string
-}
-
 /** Rejects with the error of the system if the port is taken. */
-export async function serveAgents(options: AgentsServerOptions): Promise<A2aHttpServer> {
+export async function serveAgents(
+  options: AgentsServerOptions,
+): Promise<AsyncDisposable & { readonly url: string }> {
   const { host = '127.0.0.1', port, names, logger } = options
   const tls = options.tls && { ...options.tls, rejectUnauthorized: false }
   let agents: ReadonlyMap<string, A2aService> = new Map()

@@ -18,11 +18,6 @@
  */
 export { agentCard, bearerSecurity, type CardParts } from './agent-card.ts'
 export { forwardRequests } from './forward-requests.ts'
-export type {
-  A2aHttpServer,
-  /** @deprecated Use `A2aHttpServer`. */
-  A2aHttpServer as HttpDoor,
-} from './http-server.ts'
 export { type JobWorkerOptions, jobWorker, type ServedJobs } from './job-worker.ts'
 export {
   LetterWorkers,
@@ -34,6 +29,11 @@ export {
 } from './letter-worker.ts'
 export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
+export type {
+  A2aHttpServer,
+  /** @deprecated Use `A2aHttpServer`. */
+  A2aHttpServer as HttpDoor,
+} from './server.ts'
 export { type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
 export { sessionBinding } from './session-binding.ts'
 export { sessionTransport } from './session-transport.ts'

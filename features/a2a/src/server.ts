@@ -4,18 +4,15 @@
 import { lookup } from 'node:dns/promises'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
-import type { Clock, Logger } from '@myelin/base'
+import { type Clock, type Logger, utf8Encode } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
+import { bearerOf, generateToken } from '@myelin/command/owner-token'
+import { equalConstantTime } from '@myelin/crypto'
 import type { Agent } from '@myelin/fabric'
 import type { HttpRules } from '@myelin/transport/http'
 import { agentCard, type CardParts } from './agent-card.ts'
 import { CardKey } from './card-key.ts'
-import {
-  type A2aHttpServer,
-  type AgentsServerOptions,
-  keysPath,
-  serveAgents,
-} from './http-server.ts'
+import { type AgentsServerOptions, keysPath, serveAgents } from './http-server.ts'
 import { A2aService } from './service.ts'
 import { answerSessions, sessionInterface } from './session-binding.ts'
 import { TaskBook } from './tasks/task-book.ts'
@@ -43,7 +40,7 @@ export interface A2aServerOptions
   readonly home?: string | undefined
   /** The address under which others reach the server, if it is behind a proxy. */
   readonly publicUrl?: string | undefined
-  /** Everyone who can reach the server is the caller `local` by default. */
+  /** Names a client that lacks the server's `token`. Undefined refuses it, which is the default. */
   readonly callerOf?: (request: IncomingMessage) => string | undefined
   /** Offers the agents in the sessions of this one, too, under a binding of its own. */
   readonly sessions?: Pick<Agent, 'id' | 'handleStream'> | undefined
@@ -53,6 +50,12 @@ export interface A2aServerOptions
   readonly http?: HttpRules | undefined
   /** Gets the tasks before the server answers. */
   readonly begin?: ((book: TaskBook) => void | Promise<void>) | undefined
+}
+
+export interface A2aHttpServer extends AsyncDisposable {
+  readonly url: string
+  /** The client `local` sends it as `Authorization: Bearer TOKEN`. It is new at each start. */
+  readonly token: string
 }
 
 const a2aServerRules: OptionRules<A2aServerOptions> = {
@@ -75,8 +78,12 @@ const a2aServerRules: OptionRules<A2aServerOptions> = {
 /** Resolves when the server answers. */
 export async function serveA2a(options: A2aServerOptions): Promise<A2aHttpServer> {
   checkOptions('serveA2a', options, a2aServerRules)
-  const { agents, clock, logger, home, publicUrl, callerOf = () => 'local', begin } = options
-  const { sessions } = options
+  const { agents, clock, logger, home, publicUrl, sessions, begin } = options
+  const token = generateToken()
+  const callerOf = (request: IncomingMessage): string | undefined =>
+    equalConstantTime(utf8Encode(bearerOf(request.headers.authorization)), utf8Encode(token))
+      ? 'local'
+      : options.callerOf?.(request)
   await using open = new AsyncDisposableStack()
   const pathOf = (name: string) => home && join(home, name)
   const database = open.use(new TaskDatabase(pathOf('a2a.sqlite'), logger))
@@ -116,7 +123,7 @@ export async function serveA2a(options: A2aServerOptions): Promise<A2aHttpServer
   }
   const served = open.use(await serveAgents(http))
   const opened = open.move()
-  return { url: publicUrl ?? served.url, [Symbol.asyncDispose]: () => opened.disposeAsync() }
+  return { url: publicUrl ?? served.url, token, [Symbol.asyncDispose]: () => opened.disposeAsync() }
 }
 
 async function resolveHost(host: string): Promise<readonly string[]> {

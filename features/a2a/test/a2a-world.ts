@@ -53,7 +53,14 @@ export const card = {
 
 export function openWorld(options: Partial<A2aServerOptions> = {}) {
   const agents = [{ path: '', card, worker }]
-  return serveA2a({ port: 0, agents, clock, logger: silentLogger, ...options })
+  return serveA2a({
+    port: 0,
+    agents,
+    clock,
+    logger: silentLogger,
+    callerOf: () => 'local',
+    ...options,
+  })
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: answers are read as JSON, and the asserts check them.

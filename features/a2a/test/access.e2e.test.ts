@@ -2,7 +2,14 @@ import assert from 'node:assert/strict'
 import { get } from 'node:http'
 import { after, before, test } from 'node:test'
 import { AgentCard, canonicalizeAgentCard, Task, verifyAgentCardSignature } from '@a2a-js/sdk'
-import { type A2aHttpServer, bearerSecurity, checkReceipt, RemoteAgent } from '@myelin/a2a'
+import {
+  type A2aHttpServer,
+  bearerSecurity,
+  checkReceipt,
+  RemoteAgent,
+  serveA2a,
+} from '@myelin/a2a'
+import { silentLogger } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { receiptExtensionUri } from '../src/tasks/task-receipt.ts'
 import { card, clientsOf, type Json, meets, message, openWorld, worker } from './a2a-world.ts'
@@ -34,6 +41,20 @@ after(async () => {
 
 const cardOf = async (url: string, headers = {}) =>
   await fetch(`${url}/.well-known/agent-card.json`, { headers })
+
+test('by default, only a client with the token of the server is served', async () => {
+  const agents = [{ path: '', card, worker }]
+  await using server = await serveA2a({ port: 0, agents, clock, logger: silentLogger })
+  for (const client of clientsOf(server.url)) {
+    const authorization = `Bearer ${server.token}`
+    const { result } = await client.call('SendMessage', message('say hi'), { authorization })
+    assert.equal(result.message.parts[0].text, 'hi')
+  }
+  for (const authorization of ['', 'Bearer ', `Bearer ${open.token}`]) {
+    const response = await fetch(`${server.url}/tasks`, { headers: { authorization } })
+    assert.equal(response.status, 401)
+  }
+})
 
 test('the card says how to reach the agent, and clients can keep it', async () => {
   meets('CARD-DISC-001', 'CARD-PROTO-001', 'CARD-PROTO-002', 'CARD-STRUCT-001', 'BIND-FIELD-001')

@@ -24,14 +24,18 @@ export const transfers: Transfers = [
         connect,
       }
       const agents = offeredAgents(offer as unknown as Offer)
-      const { url } = scene.opened.use(
+      const { url, token } = scene.opened.use(
         await serveA2a({ port: 0, home, agents, clock, logger: silentLogger }),
       )
       await scene.carry(async (payload, receive) => {
         bob.handle('data', () => payload)
         const response = await fetch(new URL('/message:send', url), {
           method: 'POST',
-          headers: { 'content-type': 'application/json', 'a2a-version': '1.0' },
+          headers: {
+            'content-type': 'application/json',
+            'a2a-version': '1.0',
+            authorization: `Bearer ${token}`,
+          },
           body: JSON.stringify({
             message: { messageId: '1', role: 'ROLE_USER', parts: [{ text: 'go' }] },
           }),

@@ -9,7 +9,13 @@
  *
  * await using agent = await createAgent({ name: 'web' })
  * const crossing = new Crossing({ agent, types: ['data'], nameOf: () => '' })
- * await using bridge = await httpBridge({ crossing, clock, port: 0, admits: () => true })
+ * const authorization = `Bearer ${crypto.randomUUID()}`
+ * await using bridge = await httpBridge({
+ *   crossing,
+ *   clock,
+ *   port: 0,
+ *   admits: ({ headers }) => headers.authorization === authorization,
+ * })
  * console.log(bridge.url) // prints: http://127.0.0.1:…
  * ```
  */

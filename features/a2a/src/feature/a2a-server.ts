@@ -9,7 +9,7 @@ import { connectHost } from '@myelin/assistants/client'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Output } from '@myelin/command'
 import { CliError, usageError } from '@myelin/command'
-import { generateToken, publishToken } from '@myelin/command/owner-token'
+import { publishToken } from '@myelin/command/owner-token'
 import { LetterWorkers } from '../letter-worker.ts'
 import { serveA2a } from '../server.ts'
 import type { A2aHost, ServerMethods } from './a2a-command.ts'
@@ -53,8 +53,7 @@ export async function openA2aServer(
   const isLocal = host === '::1' || /^127(?:\.\d+){3}$/.test(host)
   const tls = readTls(request)
   const home = a2aHome(program, request)
-  const ownToken = generateToken()
-  const tokens = new CallerTokens(home, ownToken)
+  const tokens = new CallerTokens(home)
   if (!isLocal) requireTls(request)
   const logger = await program.warningLogger(output)
   await using open = new AsyncDisposableStack()
@@ -103,7 +102,7 @@ export async function openA2aServer(
   )
   // A second server has been refused by now, so it leaves the token of the first alone.
   const tokenFile = resolve(home, 'a2a-token')
-  open.use(await publishToken(ownToken, tokenFile))
+  open.use(await publishToken(server.token, tokenFile))
   const opened = open.move()
   const cards = agents.map(({ path }) =>
     [server.url, ...(path === '' ? [] : [path]), '.well-known/agent-card.json'].join('/'),

@@ -5,10 +5,8 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
-import { utf8Encode } from '@myelin/base'
 import { CliError, usageError } from '@myelin/command'
 import { bearerOf, generateToken } from '@myelin/command/owner-token'
-import { equalConstantTime } from '@myelin/crypto'
 import { agentNameRule, readAgentName } from '@myelin/identity'
 import { lockBeside } from '@myelin/storage'
 
@@ -46,14 +44,11 @@ export function countTokens(home: string): number | undefined {
 
 export class CallerTokens {
   readonly #home: string
-  readonly #ownToken: string
   #digests: Digests | undefined
   #changedMs = -1
 
-  /** `ownToken` stands for the client `local`, the user who has started the server. */
-  constructor(home: string, ownToken: string) {
+  constructor(home: string) {
     this.#home = home
-    this.#ownToken = ownToken
   }
 
   /** Names the client of a request by its certificate or its token. */
@@ -61,10 +56,8 @@ export class CallerTokens {
     const socket = request.socket as Partial<TLSSocket>
     const subject = socket.authorized ? socket.getPeerCertificate?.().subject : undefined
     if (typeof subject?.CN === 'string') return readAgentName(subject.CN)
-    const token = bearerOf(request.headers.authorization)
-    if (equalConstantTime(utf8Encode(token), utf8Encode(this.#ownToken))) return 'local'
     const digests = this.#current() ?? {}
-    const digest = digestOf(token)
+    const digest = digestOf(bearerOf(request.headers.authorization))
     return Object.hasOwn(digests, digest) ? digests[digest] : undefined
   }
 

@@ -37,7 +37,9 @@ test('an A2A agent elsewhere is a peer that answers requests', { tags: ['slow'] 
   }
   const agents = [{ path: '', card, worker }]
   const serving = opened.use(new AsyncDisposableStack())
-  const remote = serving.use(await serveA2a({ port: 0, agents, clock, logger: silentLogger }))
+  const remote = serving.use(
+    await serveA2a({ port: 0, agents, clock, logger: silentLogger, callerOf: () => 'anyone' }),
+  )
   const forward = await start('weather', 'a2a', 'forward', remote.url)
   await forward.line(/^requests go to Weather/)
   const token = (await myelin('bob', 'invite', '--role', 'member')).stdout.trim()

@@ -193,7 +193,7 @@ class Client {
     const crossing = new Crossing({ agent, types: ['bridged'], nameOf: () => '' })
     const bridge = life.use(await httpBridge({ crossing, clock, port: 0, admits: () => true }))
     this.#servers
-      .set('a2a', { url: a2a.url, token: '' })
+      .set('a2a', { url: a2a.url, token: a2a.token })
       .set('bridge', { url: bridge.url, token: '' })
     await using control = await connectControl(home)
     const { url, token } = await control.call('mcp-token-create', { name: 'web' })
