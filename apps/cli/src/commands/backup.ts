@@ -1,6 +1,6 @@
 // myelin backup: saves an agent or an authority while it runs, so that it can be restored.
 
-import { agentOptions, defineCommand, usageError } from '@myelin/command'
+import { agentOptions, defineCommand } from '@myelin/command'
 import { type AgentRequest, loadAgentSettings, passphraseOf } from '../agent/agent-home.ts'
 
 export const backup = defineCommand({
@@ -25,17 +25,14 @@ export const backup = defineCommand({
   operands: { folder: { describes: 'The folder to create. It must not exist yet.' } },
   examples: ['myelin backup /backups/alice', 'myelin backup /backups/ca --ca .myelin-ca'],
   run: async ({ operands, options, environment, output }) => {
-    const { hasPassphrase, saveFolder } = await import('@myelin/node')
+    const { saveFolder } = await import('@myelin/node')
     const { missing, ...source } =
       options.ca === undefined
         ? await agentSource({ options, environment })
         : { folder: options.ca, missing: [] }
-    const passphrase = options.unencrypted ? undefined : passphraseOf(environment)
-    if (passphrase === undefined && !options.unencrypted && (await hasPassphrase(source.folder)))
-      throw usageError(
-        `${source.folder} has a passphrase; set MYELIN_PASSPHRASE to encrypt the backup, or pass --unencrypted to leave all but its keys readable`,
-      )
-    const saved = await saveFolder({ ...source, passphrase, target: operands.folder })
+    const { unencrypted } = options
+    const passphrase = unencrypted ? undefined : passphraseOf(environment)
+    const saved = await saveFolder({ ...source, passphrase, unencrypted, target: operands.folder })
     const { kind, files, left, settings, isEncrypted } = saved
     for (const { setting, path } of missing)
       output.note(`warning: ${setting} names ${path}, which does not exist`)

@@ -22,7 +22,7 @@ import { BackupWriter, cannotSave, type Source, sizeOf } from './backup-writer.t
 import { DatabaseView, holdTogether } from './database-views.ts'
 import { filesInUseName } from './files-in-use.ts'
 import { isDatabase, namesIn } from './home-files.ts'
-import { checkPassphrase } from './home-passphrase.ts'
+import { checkPassphrase, hasPassphrase } from './home-passphrase.ts'
 import { placeOf } from './inner-homes.ts'
 import { makeFolder } from './new-folder.ts'
 import { describeSettings } from './saved-settings.ts'
@@ -38,6 +38,8 @@ export interface SaveOptions {
   readonly settings?: readonly string[]
   /** Encrypts the backup. If the keys have a passphrase, it must be that one. */
   readonly passphrase?: string | undefined
+  /** Saves a folder with a passphrase without one. Only its keys then stay encrypted. */
+  readonly unencrypted?: boolean | undefined
   /** Features of your own, whose stores may need more than a copy. */
   readonly features?: readonly AnyFeature[] | undefined
   readonly clock?: Clock
@@ -71,6 +73,7 @@ const saveRules: OptionRules<SaveOptions> = {
   elsewhere: is.object,
   settings: is.list,
   passphrase: is.text,
+  unencrypted: is.flag,
   features: is.list,
   clock: is.object,
   random: is.object,
@@ -83,6 +86,10 @@ export async function writeBackup(options: SaveOptions): Promise<SavedFolder> {
   if (isInside(folder, target))
     throw backupError(`${target} is inside of ${folder}; name a folder outside of it`)
   if (passphrase !== undefined) await checkPassphrase(folder, { passphrase, random })
+  else if (!options.unencrypted && (await hasPassphrase(folder))) {
+    const message = `${folder} has a passphrase; set MYELIN_PASSPHRASE to encrypt the backup, or pass --unencrypted to leave all but its keys readable (in a program: passphrase, or unencrypted)`
+    throw new NodeError('NODE_BACKUP', message, { kind: 'usage' })
+  }
   using key = passphrase === undefined ? undefined : BackupKey.generate(passphrase, random)
   try {
     return await makeFolder(target, (partial) => save(options, partial, key))

@@ -34,6 +34,7 @@ test('a backup with a passphrase hides its content, and notices every change', s
   await agent.send(absent.id, 'data', secret, { receipt: 'none' })
   for (const name of ['one', 'two']) writeFileSync(join(home, name), `${secret} ${name}`)
   assert.equal(await hasPassphrase(home), true)
+  await assert.rejects(saveFolder({ folder: home, target }), /has a passphrase; /)
   const mistyped = saveFolder({ folder: home, target, passphrase: 'mistyped' })
   await assert.rejects(mistyped, { code: 'IDENTITY_PASSPHRASE' })
   await saveFolder({ folder: home, target, passphrase })
