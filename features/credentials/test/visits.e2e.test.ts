@@ -65,9 +65,8 @@ test('a visitor gets exactly what it shows', async (t) => {
 
   await t.test('all that is logged of two visits shares no identifier', async () => {
     eva.handle('tune', () => assert.fail('this is logged with its sender'))
-    await ann.security.certificates.enrol(
-      await scene.served.token('ann', [...can, 'backpropagation']),
-    )
+    for (const { name, security } of [ann, eva])
+      await security.certificates.enrol(await scene.served.token(name, [...can, 'backpropagation']))
     await own.fetch()
     const identifiers = async () => {
       logged.length = 0
@@ -270,7 +269,7 @@ test('a stored credential whose signature is wrong is fetched again', async () =
 
 test('roles, the policy engine and the settings limit visitors further', async () => {
   let isDenied = false
-  const everything = { sends: ['*'], receives: ['*'] }
+  const everything = { sends: ['*'], receives: ['*'], publishes: true, subscribes: true }
   const capabilities = ['forward-propagation', 'weight-sync'] as const
   await using scene = await visitScene({
     eva: {
