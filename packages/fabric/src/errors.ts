@@ -129,6 +129,6 @@ export function hiddenError(message: string): FabricError {
   return new FabricError('FABRIC_HIDDEN', message, { kind: 'usage' })
 }
 
-/** For a refusal that travels as a number, and so cannot name the missing role. */
+/** For a refusal that travels as a number. The types of programs need the role `peer`. */
 export const roleHint =
-  '; at the peer, the log names the missing role, and "myelin trust add AGENT --add-role ROLE" grants it'
+  '; the role peer is missing, unless the log there names another; to grant it, run there: myelin trust add AGENT --add-role peer'
