@@ -23,10 +23,12 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 capabilities = ["forward-propagation", "backpropagation"]
 [roles.reader]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 capabilities = ["forward-propagation"]
 [roles.least]
 sends = ["mesh-services", "module-forward-layers-*"]
@@ -38,6 +40,7 @@ capabilities = ["forward-propagation"]
 [roles.nothing]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 """
 _SIZES = {"vocab_size": 97, "hidden_size": 32, "num_hidden_layers": 6, "num_attention_heads": 4}
 _TOKENS = {"bos_token_id": 1, "eos_token_id": None, "pad_token_id": 0, "initializer_range": 0.3}

@@ -25,9 +25,11 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 [roles.narrow]
 sends = ["open", "needy", "paced"]
 receives = ["*"]
+subscribes = true
 [requires]
 needy = ["real-time"]
 [rates]

@@ -32,14 +32,17 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 capabilities = ["forward-propagation", "backpropagation"]
 [roles.reader]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 capabilities = ["forward-propagation"]
 [roles.nothing]
 sends = ["*"]
 receives = ["*"]
+subscribes = true
 """
 
 

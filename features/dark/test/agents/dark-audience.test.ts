@@ -36,7 +36,7 @@ function notes(agent: Pick<NodeAgent, 'handle' | 'topics'>): string[] {
 
 test('a domain that was called gets no publication, broadcast or roster', slow, async () => {
   // A policy file may give its role everything, as the default one does.
-  const everything = { sends: ['*'], receives: ['*'] }
+  const everything = { sends: ['*'], receives: ['*'], publishes: true, subscribes: true }
   const policy = { member: everything, service: everything }
   const { ann, shop, atShop, agent, complete, wait } = await afterCall('shop', { policy })
   const atBen = notes(agent('ben'))

@@ -30,8 +30,6 @@ const peer: RoleRules = {
   sends: [...pairTypes, 'bundle'],
   receives: pairTypes,
   except: typesOfMembers,
-  publishes: false,
-  subscribes: false,
 }
 
 const liveness = ['heartbeat', 'echo', 'ping', 'pong', 'mesh-*']
@@ -81,6 +79,8 @@ export const defaultPolicy: Policy = {
   member: {
     sends: ['*', ...namedOnly.sends],
     receives: ['*', ...namedOnly.receives],
+    publishes: true,
+    subscribes: true,
     capabilities: everyCapability,
   },
   /** A peer with the capabilities of its certificate. In a broker, the key of the queues gives it the rest. */

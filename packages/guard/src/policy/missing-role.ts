@@ -30,6 +30,10 @@ export function missingRole(
   const isMeant = (role: string): boolean =>
     role !== 'member' && [type, '*'].some((one) => policy[role]?.[direction].includes(one))
   const role = fitting.find(isMeant) ?? fitting[0]
-  if (role === undefined) return `no role of the policy allows that; name it in "${direction}"`
+  if (role === undefined) {
+    const isOfTopics = way === 'audience' || resource?.startsWith('topic/') === true
+    const key = direction === 'sends' ? 'publishes' : 'subscribes'
+    return `no role of the policy allows that; name it in "${direction}"${isOfTopics ? `, or set "${key}"` : ''}`
+  }
   return `the role ${role} is missing; to grant it, run: myelin trust add ${agent} --add-role ${role}`
 }

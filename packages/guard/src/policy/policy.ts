@@ -22,9 +22,12 @@ export interface RoleRules {
   readonly receives: readonly string[]
   /** The types that its wildcards leave out. A type that it names in full still counts. */
   readonly except?: readonly string[] | undefined
-  /** Whether it may publish to this agent, and learn of its subscriptions. The default is true. */
+  /**
+   * Whether it may publish to this agent, and learn of its subscriptions. By default it may, unless
+   * it sends `*` and `resources` names no topic.
+   */
   readonly publishes?: boolean | undefined
-  /** Whether it gets publications, broadcasts and anycast requests. The default is true. */
+  /** Whether it gets publications, broadcasts and anycast requests. The default follows from `receives` alike. */
   readonly subscribes?: boolean | undefined
   /**
    * What it may do to neural networks. Without this it has no capabilities. A certificate may allow
@@ -122,16 +125,24 @@ function coversType(rules: RoleRules, direction: Direction, type: string): boole
 }
 
 export function reachesResource(rules: RoleRules, direction: Direction, resource: string): boolean {
-  const hasTopics = (direction === 'sends' ? rules.publishes : rules.subscribes) ?? true
-  if (!hasTopics && resource.startsWith('topic/')) return false
+  if (isTopic(resource) && !hasTopics(rules, direction)) return false
   return rules.resources?.some((pattern) => matches(pattern, resource)) ?? true
+}
+
+function hasTopics(rules: RoleRules, direction: Direction): boolean {
+  const stated = direction === 'sends' ? rules.publishes : rules.subscribes
+  return stated ?? (!rules[direction].includes('*') || rules.resources?.some(isTopic) === true)
+}
+
+function isTopic(resource: string): boolean {
+  return resource.startsWith('topic/')
 }
 
 /** Keeps the roles by which a peer may get a type although no program has addressed it. */
 export function audienceRoles(policy: Policy, roles: readonly string[], type: string): string[] {
   return roles.filter((role) => {
     const rules = ruleOf(policy, role)
-    return rules?.subscribes !== false || rules.receives.includes(type)
+    return rules !== undefined && (hasTopics(rules, 'receives') || rules.receives.includes(type))
   })
 }
 

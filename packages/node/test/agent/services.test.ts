@@ -10,7 +10,7 @@ import { eventually } from '@myelin/testkit'
 import { encodeMsgpack } from '@myelin/wire'
 
 const slow = { tags: ['slow'] }
-const everything = { sends: ['*'], receives: ['*'] }
+const everything = { sends: ['*'], receives: ['*'], publishes: true, subscribes: true }
 let pairs = 0
 
 /** Ann serves, and gives Ben these rights. */
@@ -54,9 +54,9 @@ test('agents without a mesh list their types too, and themselves', async (t) => 
 test('a peer learns only the types that it may send, and their topics', slow, async (t) => {
   const cases: [RoleRules, string[]][] = [
     [everything, ['ann: payroll,summarise,upload / models,salaries']],
-    [{ sends: ['mesh-*', 'summarise'], receives: ['*'] }, ['ann: summarise / models']],
+    [{ ...everything, sends: ['mesh-*', 'summarise'] }, ['ann: summarise / models']],
     [{ ...everything, resources: ['topic/models'] }, ['ann: payroll,summarise,upload / models']],
-    [{ sends: ['mesh-*'], receives: ['*'] }, []],
+    [{ ...everything, sends: ['mesh-*'] }, []],
   ]
   for (const [rules, lines] of cases) {
     const { ben } = await pair(t, rules)
