@@ -57,10 +57,17 @@ test('an address at which no agent would ask is refused, unless a web server is 
     ['http://ca.test:8080', '127.0.0.1:8080'],
     ['http://127.0.0.1:8080', '127.0.0.1:9000'],
     ['http://192.0.2.1:8080', '192.0.2.1:9000'],
+    ['http://127.0.0.1:8080', '0.0.0.0:9000'],
   ] as const) {
     await assert.rejects(listeners(url, { http }), /no revocation would reach.*--trusted-proxy/)
     await listeners(url, { http, 'trusted-proxy': ['127.0.0.1'] })
   }
+})
+
+test('certificates that point to loopback are refused for agents elsewhere', async () => {
+  const stated = { http: '0.0.0.0:80', host: ['ca.test'] }
+  await assert.rejects(listeners('http://127.0.0.1:80', stated), /pass --url http:\/\/ca\.test:80$/)
+  assert.match(await listeners('http://ca.test:80', stated), /^0\.0\.0\.0 80,/)
 })
 
 test('a start without addresses takes those of the last one', async (t) => {

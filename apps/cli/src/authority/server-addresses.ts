@@ -81,6 +81,11 @@ export async function serverAddresses(
 ): Promise<ServerAddresses> {
   const target = url === undefined ? undefined : targetOf(url)
   const given = stated.http === undefined ? undefined : listenAddress('http', stated.http)
+  const remote = stated.host.find((one) => !isLoopback(one))
+  if (target && remote !== undefined && isLoopback(target.host))
+    throw usageError(
+      `certificates point to ${urlOf(target)}, so no revocation would reach agents on other machines; pass --url http://${urlHost(remote)}:${given?.port ?? target.port}`,
+    )
   if (given && target && stated['trusted-proxy'].length === 0) checkReach(given, target, machine)
   const http = given ?? (target ? await listenerFor(target, machine) : httpByDefault)
   const everywhere = isIPv6(http.host) ? '::' : '0.0.0.0'
@@ -126,8 +131,9 @@ function checkReach(given: ListenAddress, target: ListenAddress, machine: Machin
   if (given.port === 0) return
   const isHidden = isLoopback(given.host) && !isLoopback(target.host)
   const isTargetOwn = isLoopback(target.host) || machine.addresses().includes(target.host)
-  const isBeside =
-    isTargetOwn && isIP(given.host) && !isWildcard(given.host) && !isSame(given, target)
+  const isBeside = isWildcard(given.host)
+    ? isLoopback(target.host) && given.port !== target.port
+    : isTargetOwn && isIP(given.host) && !isSame(given, target)
   if (!isHidden && !isBeside) return
   const host = isTargetOwn ? urlHost(target.host) : '0.0.0.0'
   throw usageError(

@@ -37,6 +37,11 @@ export const caServe = defineCommand({
       value: 'HOST:PORT',
       describes: 'Address for HTTPS (default: port 8443, on loopback only if plain HTTP is).',
     },
+    url: {
+      kind: 'text',
+      value: 'URL',
+      describes: 'Address that certificates point to from now on, as for "myelin ca init".',
+    },
     metrics: {
       kind: 'text',
       value: 'HOST:PORT',
@@ -88,6 +93,7 @@ export const caServe = defineCommand({
       log,
       holdsAudit: true,
       mayLag: true,
+      url: options.url,
       fallbackUrl: ownUrl(stated),
     })
     const { authority, home, audit } = opened
@@ -123,7 +129,7 @@ export const caServe = defineCommand({
           'audit log',
           audit ? `${audit.file}, signed by ${audit.signer}` : 'none; it needs an Ed25519 key',
         ],
-        ['in certificates', authority.url ?? 'no address; set one with "myelin ca init --url"'],
+        ['in certificates', authority.url ?? 'no address; set one with --url'],
       ]).join('\n'),
     )
     if (!signal.aborted) await once(signal, 'abort')
