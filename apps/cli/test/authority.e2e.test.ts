@@ -11,7 +11,7 @@ import { certifiedTpm, freshTpm } from '@myelin/fixtures/keys/stand-ins'
 import { checkLog } from '@myelin/guard/audit'
 import type { AgentId } from '@myelin/identity'
 import { agentLogKey, openLog } from '@myelin/node/audit'
-import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
+import { eventually, runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
 
 const skip = skipWithoutTool('openssl')
@@ -134,6 +134,34 @@ test('a new agent enrols at the running authority, with a token that is good onc
   const policy = { log: agentLogKey(audit.signer), witnesses: [], quorum: 0 }
   assert.equal(checkLog(log, { policy }).damage, undefined)
   assert.equal(log.size, 4)
+})
+
+test('a revocation by any name of a holder withdraws its unused tokens', async () => {
+  await done('ca init --ca @tokens --organization Example')
+  await done('ca intermediate europe --ca @tokens')
+  await done('ca issue spare --ca @tokens --out @.')
+  await done('ca token spare --ca @tokens --at https://127.0.0.1:1')
+  const { withdrawn } = JSON.parse(await done('ca revoke @spare.pem --ca @tokens --json'))
+  assert.equal(withdrawn, 1)
+})
+
+test('one lapsed holder is let back in by its name, and all by a grace period', async () => {
+  await done('ca init --ca @lapsed')
+  await done('ca intermediate europe --ca @lapsed')
+  for (const name of ['old-1', 'old-2'])
+    await done(`ca issue ${name} --ca @lapsed --out @. --lifetime 1s`)
+  const advice = async () => Object.values(await myelin('ca show --ca @lapsed')).join('')
+  await eventually(async () => /old-1.*old-2.* have lapsed/.test(await advice()))
+  assert.match(
+    (await myelin('ca recover nobody --ca @lapsed')).stderr,
+    /has no certificate that has lapsed/,
+  )
+  await done('ca recover old-1 --ca @lapsed')
+  assert.match(await advice(), /of \S*old-2 have lapsed.*\n.*old-1 may renew/)
+  await done('ca recover --grace 4d --ca @lapsed')
+  assert.match(await advice(), /old-1.*old-2 may renew.*\n.*still renewed 4 d\w* after its end/)
+  await done('ca recover --end --ca @lapsed')
+  assert.match(await advice(), /old-1.*old-2.* have lapsed/)
 })
 
 test('an agent with a TPM enrols with an attested token', {

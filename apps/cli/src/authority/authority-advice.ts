@@ -53,8 +53,11 @@ export function* lapseTexts(
     yield `the certificates of ${holdersText(others)} have lapsed; let them renew with "myelin ca recover [NAME]", or keep one out with "myelin ca revoke NAME"`
   if (covered.size > 0)
     yield `${holdersText([...covered])} may renew, but did not yet; that takes the running agent and "myelin ca serve", or "myelin ca renew" for a file`
-  else if (window !== undefined)
-    yield `lapsed certificates are renewed until ${new Date(window.expiresMs).toISOString()}; to stop that, run "myelin ca recover --end"`
+  const ending = 'to stop that, run "myelin ca recover --end"'
+  if (covered.size === 0 && window !== undefined)
+    yield `lapsed certificates are renewed until ${new Date(window.expiresMs).toISOString()}; ${ending}`
+  if (graceMs > 0)
+    yield `a certificate is still renewed ${timeLeft(graceMs).replace(/^in /, '')} after its end; ${ending}`
 }
 
 /** Brings a replica up to date, and returns a warning if that fails. */

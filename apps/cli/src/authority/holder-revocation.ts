@@ -12,12 +12,13 @@ interface Revocation {
 
 type Outcome = PromiseSettledResult<Awaited<ReturnType<CertificateAuthority['revoke']>>>
 
-/** Resolves with the number of unused tokens for this name. One that supersedes a certificate stays. */
+/** Resolves with the number of unused tokens for this name or subject. One that supersedes a certificate stays. */
 export async function withdrawTokens(
   { tokens }: CertificateAuthority,
-  name: string,
+  holder: string,
   reason: RevocationReason,
 ): Promise<number> {
+  const name = /^CN=([^,]*)/.exec(holder)?.[1] ?? holder
   const unused = reason === 'superseded' ? [] : tokens.list().filter((one) => one.name === name)
   let count = 0
   for (const { id } of unused) if (await tokens.withdraw(id)) count += 1

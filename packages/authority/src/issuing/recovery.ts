@@ -12,7 +12,7 @@ import {
   type RevocationReason,
 } from '@myelin/identity/x509'
 import { serialText } from '../authority-parts.ts'
-import type { StoredCertificate } from '../register/certificate-register.ts'
+import { recoverySettings, type StoredCertificate } from '../register/certificate-register.ts'
 import { storedCertificate } from './issuer.ts'
 import type { IssuingParts } from './issuing-parts.ts'
 
@@ -33,9 +33,6 @@ interface RecoveryTerms extends Pick<RecoveryWindow, 'subjects'> {
 
 /** The profiles whose holders renew by themselves. */
 const holderProfiles: readonly string[] = ['agent', 'spiffe', 'client']
-
-/** The settings of the register that let lapsed certificates renew. */
-const recoverySettings = ['recovery', 'named recoveries', 'recovery asked', 'grace'] as const
 
 /** In a grace period, a holder whose renewal got no answer can repeat it for this long. */
 const repeatMs = 3_600_000

@@ -11,6 +11,9 @@ import { Database } from '@myelin/storage'
 import { storeBusyMs } from '../limits.ts'
 import { type Replication, storeError, WriteQueue } from './write-queue.ts'
 
+/** The settings that let lapsed certificates renew. */
+export const recoverySettings = ['recovery', 'named recoveries', 'recovery asked', 'grace'] as const
+
 const formatVersion = 1
 
 const schema = `

@@ -1,7 +1,7 @@
 // Prepares a register from a backup. It does not know what was done since the backup: used numbers
 // of revocation lists and trust bundles, and used tokens.
 
-import { CertificateRegister } from './certificate-register.ts'
+import { CertificateRegister, recoverySettings } from './certificate-register.ts'
 
 /**
  * This is more than the number of lists and bundles between two backups. Verifiers refuse a number
@@ -26,5 +26,5 @@ export function skipUsedNumbers(register: CertificateRegister): void {
   register.set('bundle floor', String(Number(newest ?? 0) + numbersSkipped))
   register.set('bundle', '')
   // It may have been ended since.
-  for (const name of ['recovery', 'named recoveries', 'grace']) register.set(name, '')
+  for (const name of recoverySettings) register.set(name, '')
 }

@@ -1,6 +1,6 @@
 // myelin ca revoke: revokes a certificate, or distrusts an issuer.
 
-import { existsSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { CliError, defineCommand, usageError } from '@myelin/command'
 import { serialNumberFrom } from '../../authority/authority-arguments.ts'
 import { authorityOptions, openAuthority, refused } from '../../authority/authority-home.ts'
@@ -25,7 +25,7 @@ export const caRevoke = defineCommand({
   summary: 'Revoke a certificate, or distrust an issuer and all it signed.',
   details: [
     'The command ends when a new revocation list names the certificate. A running "myelin ca serve" sends that list at once to all agents that follow it.',
-    'The name of an agent revokes all its certificates, and withdraws its unused tokens. After a renewal there are several, and a thief of the key may have renewed it too.',
+    "The holder's unused tokens are withdrawn. The name of an agent revokes all its certificates. After a renewal there are several, and a thief of the key may have renewed it too.",
     'To distrust an issuer, give its label, such as europe-1. It signs nothing more, its own certificate is revoked, and the next trust bundle names its key. A successor is created first, and the command says beforehand if that is not possible.',
   ],
   options: {
@@ -68,18 +68,20 @@ export const caRevoke = defineCommand({
       return 0
     }
     // This comes first, so that no certificate from such a token escapes.
-    const withdrawn = await withdrawTokens(authority, word, reason)
-    if (withdrawn > 0 && !output.isJson) output.note(`unused tokens withdrawn: ${withdrawn}`)
+    let withdrawn = await withdrawTokens(authority, word, reason)
     const held = authority.validCertificatesOf(word).map(({ serialNumber }) => serialNumber)
     const isSerial = /^[0-9a-f]{8,40}$/i.test(word)
-    if (held.length === 0 && !isSerial && !existsSync(word)) {
+    const isFile = statSync(word, { throwIfNoEntry: false })?.isFile() === true
+    if (held.length === 0 && !isSerial && !isFile) {
       if (await authority.recovery.exclude(word, reason)) {
-        const says = `the certificates of ${word} have expired, and no recovery will renew them`
+        const says = `the certificates of ${word} have expired, and no recovery will renew them${withdrawn > 0 ? `; unused tokens withdrawn: ${withdrawn}` : ''}`
         output.result({ reason, revoked: [], excluded: word, withdrawn }, () => [says])
         return 0
       }
       if (withdrawn > 0) {
-        output.result({ reason, revoked: [], withdrawn }, () => [`${word} has no certificate`])
+        output.result({ reason, revoked: [], withdrawn }, () => [
+          `${word} has no certificate; unused tokens withdrawn: ${withdrawn}`,
+        ])
         return 0
       }
       const fact = `there is no valid certificate for ${JSON.stringify(word.slice(0, 80))}, and no file of this name`
@@ -88,6 +90,10 @@ export const caRevoke = defineCommand({
       throw new CliError('CLI_INPUT', `${fact}; list all certificates with "myelin ca show"`)
     }
     const serialNumbers = held.length > 0 ? held : [await serialNumberFrom(word)]
+    const subjects = serialNumbers.flatMap((one) => authority.certificate(one)?.subject ?? [])
+    for (const subject of new Set(subjects))
+      withdrawn += await withdrawTokens(authority, subject, reason)
+    if (withdrawn > 0 && !output.isJson) output.note(`unused tokens withdrawn: ${withdrawn}`)
     const { equalBytes, hexEncode } = await import('@myelin/base')
     const named = authority.issuers
       .all()
