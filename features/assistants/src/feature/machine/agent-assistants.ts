@@ -12,9 +12,9 @@ import { MachineDatabase } from '../storage/machine-database.ts'
 import { openMachineKeys } from '../storage/machine-keys.ts'
 import { Ownership } from '../team/ownership.ts'
 import { Team } from '../team/team.ts'
-import { TeamBook } from '../team/team-book.ts'
 import type { TeamLinks } from '../team/team-links.ts'
 import type { TeamCore } from '../team/team-parts.ts'
+import { TeamRegistry } from '../team/team-registry.ts'
 import { LocalMachine } from './local-machine.ts'
 import { machineLines } from './machine-health.ts'
 
@@ -61,11 +61,11 @@ export async function openAssistants(
   const keys = await openMachineKeys({ store, passphrase, random, meshKey: core.meshKey })
   await using opened = new AsyncDisposableStack()
   const { tracer } = opened.use(await core.openTracer())
-  const book = await TeamBook.open(store, logger)
-  const chosen = book.state.name?.text
+  const registry = await TeamRegistry.open(store, logger)
+  const chosen = registry.state.name?.text
   const ownership = await Ownership.open({ agent, key: keys.owner, clock, random }, chosen)
   const shared = { agent, ownership, signer: home.keys, clock, random, logger }
-  const team = new Team({ ...shared, book, core, judge, guard, trust: home.trust })
+  const team = new Team({ ...shared, registry, core, judge, guard, trust: home.trust })
   const database = openDatabase(path && join(path, databaseName), logger)
   const machine = opened.use(
     await LocalMachine.open({

@@ -3,11 +3,11 @@
 
 import { silentLogger } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
-import { TeamBook } from './team-book.ts'
+import { TeamRegistry } from './team-registry.ts'
 
 export async function restoreTeam(folder: string): Promise<void> {
-  const book = await TeamBook.open(fileStore(folder), silentLogger)
-  await book.change((state) => {
+  const registry = await TeamRegistry.open(fileStore(folder), silentLogger)
+  await registry.change((state) => {
     state.restoredMs = state.nextMs(Date.now())
     state.invitations.clear()
   })

@@ -19,7 +19,7 @@ import type { TeamParts } from './team-parts.ts'
 
 export interface TeamExchangeParts extends TeamParts {
   sideOf(host: AgentId): 'own' | 'colleague' | undefined
-  /** Resolves when the machine follows what is in the book. */
+  /** Resolves when the machine follows what is in the registry. */
   follow(): Promise<void>
 }
 
@@ -65,9 +65,9 @@ export class TeamExchange {
   }
 
   async newsFor(reader: 'own' | 'colleague'): Promise<TeamNews> {
-    const { book, judge } = this.#parts
+    const { registry, judge } = this.#parts
     const own = await this.own()
-    return newsFor(book.state, reader, { own, isShut: (host) => judge.isShut(host) })
+    return newsFor(registry.state, reader, { own, isShut: (host) => judge.isShut(host) })
   }
 
   /** Throws a `Refusal` unless the news begin with the sender's own note. */
@@ -79,9 +79,9 @@ export class TeamExchange {
 
   /** Takes what a machine says. Throws a `Refusal` for one that is not of the team. */
   async take(host: AgentId, news: TeamNews): Promise<'own' | 'colleague'> {
-    const { book, follow } = this.#parts
+    const { registry, follow } = this.#parts
     const [sender, own] = [this.senderOf(host, news), await this.own()]
-    if (!(await book.change((state) => takeNews(state, news, { sender, own }))))
+    if (!(await registry.change((state) => takeNews(state, news, { sender, own }))))
       throw new Refusal('its owner has not accepted yours, or has removed this machine')
     await follow()
     return sender.owner === own.owner ? 'own' : 'colleague'

@@ -37,11 +37,11 @@ export async function invite(
   parts: InvitationParts,
   lifetimeMs: number | undefined,
 ): Promise<TeamInvitation> {
-  const { book, clock, core, ownership } = parts
+  const { registry, clock, core, ownership } = parts
   requireRole(parts)
   if (lifetimeMs !== undefined && !(Number.isInteger(lifetimeMs) && isWithin(lifetimeMs)))
     throw teamError('an invitation is valid for a whole number of ms, up to 30 days')
-  if (book.state.decisions.owner.size >= colleaguesMax) throw teamError(noRoom)
+  if (registry.state.decisions.owner.size >= colleaguesMax) throw teamError(noRoom)
   const joinText = await core.issueJoinToken({ roles: [colleagueRole], lifetimeMs })
   const joinToken = decodeJoinToken(joinText)
   const addresses = joinToken.ok ? joinToken.value.addresses.filter(isDirect) : []
@@ -49,7 +49,7 @@ export async function invite(
     throw teamError('an invitation needs an address of this agent; set listen or announce')
   const { secret, expiresMs } = joinToken.value
   const id = invitationIdOf(secret)
-  await book.change((state) => {
+  await registry.change((state) => {
     const nowMs = clock.wallMs()
     for (const [old, one] of state.invitations)
       if (one.expiresMs <= nowMs) state.invitations.delete(old)
@@ -59,13 +59,15 @@ export async function invite(
 }
 
 export async function withdraw(
-  { book, core, follow }: InvitationParts,
+  { registry, core, follow }: InvitationParts,
   given: string,
 ): Promise<void> {
-  const id = [...book.state.invitations.keys()].find((one) => [one, shortIdOf(one)].includes(given))
+  const id = [...registry.state.invitations.keys()].find((one) =>
+    [one, shortIdOf(one)].includes(given),
+  )
   if (id === undefined) throw teamError('no invitation has this id; see "myelin team list"')
   await core.withdrawJoinToken(shortIdOf(id))
-  await book.change((state) => {
+  await registry.change((state) => {
     if (state.invitations.get(id)?.used !== undefined)
       throw teamError('the invitation has been used; run "myelin team remove COLLEAGUE"')
     state.invitations.delete(id)
@@ -76,13 +78,13 @@ export async function withdraw(
 
 /** The inviter's side. Throws a `Refusal`. */
 export async function welcome(
-  { book, clock, exchange, ownership }: InvitationParts,
+  { registry, clock, exchange, ownership }: InvitationParts,
   host: AgentId,
   news: TeamNews & { readonly secret: Uint8Array },
 ): Promise<void> {
   const { owner, ...sender } = exchange.senderOf(host, news)
   const id = invitationIdOf(news.secret)
-  await book.change((state) => {
+  await registry.change((state) => {
     const invitation = state.invitations.get(id)
     if (invitation === undefined || clock.wallMs() >= invitation.expiresMs)
       throw new Refusal('it has expired, or is not known there any more')
@@ -102,7 +104,7 @@ export async function join(
   token: string,
   signal: AbortSignal | undefined,
 ): Promise<MachineNote> {
-  const { book, clock, exchange, follow, joining, ownership } = parts
+  const { registry, clock, exchange, follow, joining, ownership } = parts
   const invitation = readInvitation(token, clock.wallMs())
   const { issuer } = invitation.joinToken
   if (invitation.owner === ownership.id)
@@ -118,7 +120,7 @@ export async function join(
       throw teamError(
         'the machine that invited you has another owner by now; ask for a new invitation',
       )
-    await book.change((state) => {
+    await registry.change((state) => {
       if (!accept(state, sender, state.nextMs(clock.wallMs()))) throw teamError(noRoom)
       takeNews(state, news, { sender, own })
     })

@@ -29,26 +29,28 @@ export class TeamLinks implements Disposable {
 
   /** Whose machine this is. Undefined unless it is one of the team. */
   sideOf(host: AgentId): 'own' | 'colleague' | undefined {
-    const { book, ownership, judge } = this.#parts
-    const note = book.state.notes.get(host)
+    const { registry, ownership, judge } = this.#parts
+    const note = registry.state.notes.get(host)
     if (note === undefined || judge.isShut(host)) return undefined
     if (note.owner === ownership.id) return 'own'
-    return book.state.isWelcome(note) ? 'colleague' : undefined
+    return registry.state.isWelcome(note) ? 'colleague' : undefined
   }
 
   /** A machine that an invitation has let in may speak only for the owner who has signed for it. */
   admits(host: AgentId, owner: AgentId | undefined): boolean {
-    const { book, ownership, trust } = this.#parts
+    const { registry, ownership, trust } = this.#parts
     if (owner === ownership.id) return true
-    if (book.state.isRemoved(host)) return false
+    if (registry.state.isRemoved(host)) return false
     if (!isByInvitation(trust.get(host))) return true
-    const note = book.state.notes.get(host)
-    return note !== undefined && book.state.isWelcome(note) && note.owner === (owner ?? note.owner)
+    const note = registry.state.notes.get(host)
+    return (
+      note !== undefined && registry.state.isWelcome(note) && note.owner === (owner ?? note.owner)
+    )
   }
 
   /** Call it for one change at a time. */
   async follow(): Promise<void> {
-    const { book, trust } = this.#parts
+    const { registry, trust } = this.#parts
     for (const [host, { keeping }] of this.#links) {
       if (this.sideOf(host) !== undefined) continue
       keeping[Symbol.dispose]()
@@ -58,7 +60,7 @@ export class TeamLinks implements Disposable {
       if (isByInvitation(trust.get(host)) && !this.#mayStay(host)) await trust.lapse(host)
     for (const host of this.#welcomed)
       if (!isByInvitation(trust.get(host))) this.#welcomed.delete(host)
-    for (const note of book.state.notes.values()) await this.#link(note)
+    for (const note of registry.state.notes.values()) await this.#link(note)
   }
 
   /** The next machine on the way of a tunnel. A colleague gets through to our machines only. */
@@ -67,7 +69,7 @@ export class TeamLinks implements Disposable {
     from?: AgentId,
     refusers?: ReadonlySet<AgentId>,
   ): AgentId | 'none' | undefined {
-    const { agent, book, trust } = this.#parts
+    const { agent, registry, trust } = this.#parts
     const direct = agent.peers().filter(({ transport }) => transport !== tunnelTransportName)
     const near = direct.map((peer) => peer.agent).filter((id) => id !== from && !refusers?.has(id))
     if (from !== undefined && isByInvitation(trust.get(from))) {
@@ -77,7 +79,7 @@ export class TeamLinks implements Disposable {
     if (this.sideOf(to) !== 'colleague') return undefined
     if (from !== undefined && this.sideOf(from) !== 'own') return undefined
     if (near.includes(to)) return to
-    const { notes } = book.state
+    const { notes } = registry.state
     const team = near.filter((id) => this.sideOf(id) !== undefined)
     const sibling = team.find((id) => notes.get(id)?.owner === notes.get(to)?.owner)
     return (
@@ -93,8 +95,8 @@ export class TeamLinks implements Disposable {
 
   /** A machine that has just shown the token of an invitation has yet to say whose it is. */
   #mayStay(host: AgentId): boolean {
-    const { book, clock, ownership } = this.#parts
-    const { state } = book
+    const { registry, clock, ownership } = this.#parts
+    const { state } = registry
     const note = state.notes.get(host)
     if (note?.owner === ownership.id) return false
     if (this.joining.has(host) || (note !== undefined && state.isWelcome(note))) return true

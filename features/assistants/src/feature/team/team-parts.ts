@@ -6,7 +6,7 @@ import type { FeatureJudge } from '@myelin/feature'
 import type { Guard } from '@myelin/guard'
 import type { AgentId, EnvelopeSigner, TrustStore } from '@myelin/identity'
 import type { Ownership } from './ownership.ts'
-import type { TeamBook } from './team-book.ts'
+import type { TeamRegistry } from './team-registry.ts'
 
 /** What a team needs of the agent, beyond what every feature gets. */
 export interface TeamCore {
@@ -39,7 +39,7 @@ export interface TeamParts {
   readonly judge: FeatureJudge
   readonly guard: Guard
   readonly core: TeamCore
-  readonly book: TeamBook
+  readonly registry: TeamRegistry
   readonly ownership: Ownership
   readonly clock: Clock
   readonly random: Random

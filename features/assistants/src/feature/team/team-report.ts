@@ -5,15 +5,15 @@ import type { AgentId } from '@myelin/identity'
 import { fingerprintOf, type TeamColleague, type TeamMember } from '../../machine-team.ts'
 import { firstLine } from '../../plain-text.ts'
 import type { MachineNote } from './machine-note.ts'
-import { damagedFileName } from './team-book.ts'
 import type { TeamParts } from './team-parts.ts'
+import { damagedFileName } from './team-registry.ts'
 
 export function memberOf(id: AgentId, name: string): TeamMember {
   return { id, name, fingerprint: fingerprintOf(id) }
 }
 
-export function colleaguesOf({ agent, book, ownership }: TeamParts): TeamColleague[] {
-  const { state } = book
+export function colleaguesOf({ agent, registry, ownership }: TeamParts): TeamColleague[] {
+  const { state } = registry
   const decided = [...state.decisions.owner.values()].filter(({ id }) => id !== ownership.id)
   return decided.map(({ id, name, atMs }) => {
     const notes = state.notesOf(id).filter(({ host }) => !state.isRemoved(host))

@@ -1,5 +1,5 @@
 // The team of the person who owns this machine: the colleagues that invitations have brought, and the
-// machines of them all. The book decides; the assistants, the trust store and the sessions follow it.
+// machines of them all. The registry decides; the assistants, the trust store and the sessions follow it.
 
 import { choreClock, describeError, Mutex, type Timer } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
@@ -47,7 +47,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   constructor(parts: TeamParts) {
     this.links = this.#opened.use(new TeamLinks(parts))
     const { joining } = this.links
-    const state = () => parts.book.state
+    const state = () => parts.registry.state
     this.removals = this.#opened.use(new TeamRemovals({ ...parts, state, joining }))
     const follow = () => this.#follow()
     const exchange = new TeamExchange({ ...parts, follow, sideOf: (host) => this.#sideOf(host) })
@@ -75,9 +75,9 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   async list(): Promise<TeamList> {
-    const { agent, book, clock, exchange, ownership } = this.#parts
+    const { agent, registry, clock, exchange, ownership } = this.#parts
     if (this.#isInUse) await exchange.tellAll()
-    const known = [...book.state.notesOf(ownership.id), ...(this.#desk?.ownMachines() ?? [])]
+    const known = [...registry.state.notesOf(ownership.id), ...(this.#desk?.ownMachines() ?? [])]
     const names = new Map(known.map(({ host, machine }) => [host, machine]))
     const machines = [...names]
       .filter(([host]) => this.#sideOf(host) === 'own')
@@ -85,7 +85,7 @@ export class Team implements MachineTeam, AsyncDisposable {
         const isTold = !this.#isInUse || (await exchange.isTold(host))
         return { agent: host, name, isConnected: agent.isConnected(host), isTold }
       })
-    const invitations = [...book.state.invitations]
+    const invitations = [...registry.state.invitations]
       .filter(([, { expiresMs }]) => clock.wallMs() < expiresMs)
       .map(([id, { expiresMs, used }]) => ({ id, expiresMs, ...(used && { usedBy: used.owner }) }))
     return {
@@ -101,9 +101,9 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   async rename(name: string): Promise<void> {
-    const { book, clock } = this.#parts
+    const { registry, clock } = this.#parts
     const text = requireOwnerName(name)
-    await book.change((state) => {
+    await registry.change((state) => {
       if (state.name?.text !== text) state.rename({ text, atMs: state.nextMs(clock.wallMs()) })
     })
     await this.#follow()
@@ -130,8 +130,8 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   /** Decides for all machines of this owner. Resolves with false for an owner who is no colleague. */
   async decide(owner: AgentId, isAccepted: boolean): Promise<boolean> {
-    const { book, clock } = this.#parts
-    const isKnown = await book.change((state) => {
+    const { registry, clock } = this.#parts
+    const isKnown = await registry.change((state) => {
       const before = state.decisions.owner.get(owner)
       // The person may also have decided about a letter.
       if (parseAgentId(owner).ok && (before === undefined || isAccepted))
@@ -146,13 +146,14 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   /** Removes a colleague's machine for all machines of this owner, and says what remains. */
   async forget(host: AgentId): Promise<Required<Omit<RemainingParts, 'unchecked'>>> {
-    const { book, clock, ownership } = this.#parts
-    const note = book.state.notes.get(host)
+    const { registry, clock, ownership } = this.#parts
+    const note = registry.state.notes.get(host)
     if (note === undefined) return { ended: [], remaining: [] }
-    const isOfColleague = note.owner !== ownership.id && book.state.decisions.owner.has(note.owner)
-    if (isOfColleague && !book.state.isRemoved(host)) {
+    const isOfColleague =
+      note.owner !== ownership.id && registry.state.decisions.owner.has(note.owner)
+    if (isOfColleague && !registry.state.isRemoved(host)) {
       const removal = { about: 'machine', id: host, name: note.machine, isAccepted: false } as const
-      const isKept = await book.change((state) =>
+      const isKept = await registry.change((state) =>
         state.decide({ ...removal, atMs: state.nextMs(clock.wallMs()) }),
       )
       if (!isKept) throw teamError('too many machines were removed; refuse its owner instead')
@@ -160,8 +161,8 @@ export class Team implements MachineTeam, AsyncDisposable {
     await this.#follow()
     const list = await this.list()
     // A command on a stopped agent runs without the mesh key, so it goes by the notes of no colleague.
-    const others = [...book.state.notes.values()].filter(
-      (one) => one.host !== host && !book.state.decisions.owner.has(one.owner),
+    const others = [...registry.state.notes.values()].filter(
+      (one) => one.host !== host && !registry.state.decisions.owner.has(one.owner),
     )
     const untold = others.map(({ machine }) => ({ name: machine, isTold: false }))
     const machines = list.machines.length > 0 ? list.machines : untold
@@ -176,23 +177,23 @@ export class Team implements MachineTeam, AsyncDisposable {
   }
 
   health(): HealthLine[] {
-    const { book, exchange } = this.#parts
+    const { registry, exchange } = this.#parts
     const closed = 'it does not let this machine in, so its owner may have removed you'
     const troubleOf = (host: AgentId) =>
       this.#closedDoors.has(host) ? closed : exchange.failureOf(host)
-    return teamLines(this.colleagues(), { troubleOf, wasDamaged: book.wasDamaged })
+    return teamLines(this.colleagues(), { troubleOf, wasDamaged: registry.wasDamaged })
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#opened.dispose()
     this.#timer?.timer.cancel()
     await this.#followMutex.settled()
-    await this.#parts.book.settled()
+    await this.#parts.registry.settled()
   }
 
   /** A person without a team and without a chosen name causes no message. */
   get #isInUse(): boolean {
-    const { name, decisions, invitations } = this.#parts.book.state
+    const { name, decisions, invitations } = this.#parts.registry.state
     return name !== undefined || decisions.owner.size > 0 || invitations.size > 0
   }
 
@@ -221,10 +222,10 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   async #apply(): Promise<void> {
     if (this.#opened.disposed) return
-    const { book, ownership } = this.#parts
+    const { registry, ownership } = this.#parts
     await this.removals.follow()
     await this.#readmit()
-    const { state } = book
+    const { state } = registry
     if (state.name !== undefined) await ownership.rename(state.name.text)
     await this.links.follow()
     if (state === this.#followed) return
@@ -237,12 +238,12 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   /** `myelin trust add` undoes the removal of a machine. */
   async #readmit(): Promise<void> {
-    const { book, clock, trust } = this.#parts
-    for (const removal of book.state.decisions.machine.values()) {
+    const { registry, clock, trust } = this.#parts
+    for (const removal of registry.state.decisions.machine.values()) {
       const entry = trust.get(removal.id)
       if (removal.isAccepted || entry?.source !== 'manual' || entry.addedMs <= removal.atMs)
         continue
-      await book.change((state) =>
+      await registry.change((state) =>
         state.decide({ ...removal, isAccepted: true, atMs: state.nextMs(clock.wallMs()) }),
       )
     }

@@ -28,7 +28,7 @@ interface TeamFile {
   readonly invitations: Readonly<Record<string, KeptInvitation>>
 }
 
-export class TeamBook {
+export class TeamRegistry {
   /** True if the file could not be read at this start, and was set aside. */
   readonly wasDamaged: boolean
   readonly #store: Store
@@ -42,15 +42,15 @@ export class TeamBook {
   }
 
   /** A damaged file lets no colleague in, until another machine of the owner tells of them again. */
-  static async open(store: Store, logger: Logger): Promise<TeamBook> {
+  static async open(store: Store, logger: Logger): Promise<TeamRegistry> {
     const bytes = await store.get(teamFileName)
-    if (bytes === undefined) return new TeamBook(store, new TeamState(), false)
+    if (bytes === undefined) return new TeamRegistry(store, new TeamState(), false)
     try {
-      return new TeamBook(store, decodeState(JSON.parse(utf8Decode(bytes) ?? '')), false)
+      return new TeamRegistry(store, decodeState(JSON.parse(utf8Decode(bytes) ?? '')), false)
     } catch (error) {
       await store.put(damagedFileName, bytes)
       logger.log('warn', 'team-set-aside', { file: damagedFileName, reason: describeError(error) })
-      return new TeamBook(store, new TeamState(), true)
+      return new TeamRegistry(store, new TeamState(), true)
     }
   }
 
