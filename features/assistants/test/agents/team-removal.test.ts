@@ -1,8 +1,13 @@
 // The removal of a colleague ends every right of their machines, whatever has given it.
 
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { utf8Decode } from '@myelin/base'
+import { folderOf } from '@myelin/fixtures/folders'
 import { eventually } from '@myelin/testkit'
+import { machinesOfOwnerMax } from '../../src/limits.ts'
 import {
   addMachine,
   invite,
@@ -32,6 +37,10 @@ function makeMember(at: TeamMachine, { agent }: TeamMachine): Promise<void> {
   // The clocks of two machines differ.
   const addedMs = Date.now() + 60_000
   return at.agent.trust.add({ agent: agent.id, roles: ['member', 'assistants-only'], addedMs })
+}
+
+async function teamFile({ settings }: TeamMachine) {
+  return JSON.parse(utf8Decode((await settings.store?.get('team.json')) as Uint8Array) ?? '')
 }
 
 async function call({ agent }: TeamMachine, to: TeamMachine): Promise<void> {
@@ -91,6 +100,49 @@ test('the memberships of the colleague end', slow, async (t) => {
   await pc.agent.group.join('shop')
   await laptop.human.decide(ben, false)
   assert.equal(group.members.length, 1)
+})
+
+test('a removal that a stop has interrupted is finished at the next start', slow, async (t) => {
+  const { laptop, pc, ben } = await openTeam(t)
+  const unchecked = [{ kind: 'vaults', note: 'the agent is closing' }]
+  t.mock.method(laptop.agent.features, 'forgetPeer', async () => ({ remaining: [], unchecked }))
+  await laptop.human.decide(ben, false)
+  assert.deepEqual((await teamFile(laptop)).unfinished, [pc.agent.id])
+  const again = await reopen(t, laptop)
+  await eventually(async () => (await teamFile(again)).unfinished.length === 0)
+})
+
+test('a machine that newer ones have pushed out goes with its owner', slow, async (t) => {
+  const laptop = await openMachine(t, 'laptop', newOwner())
+  const pc = await openMachine(t, 'pc', newOwner())
+  const ben = await invite(laptop, pc)
+  await makeMember(laptop, pc)
+  await pc.agent.close({ drainMs: 0 })
+  for (let count = 0; count < machinesOfOwnerMax; count += 1) {
+    const newer = await openMachine(t, `pc-${count}`, pc.key)
+    await invite(laptop, newer)
+    await newer.agent.close({ drainMs: 0 })
+  }
+  await eventually(async () => (await teamFile(laptop)).unnoted.length > 0)
+  const again = await reopen(t, laptop)
+  await again.human.decide(ben, false)
+  assert.ok(again.agent.security.access.isRemoved(pc.agent.id))
+})
+
+test('nobody is invited under the fingerprint of a replaced mesh key', slow, async (t) => {
+  const keyFile = join(folderOf(t), 'mesh.key')
+  writeFileSync(keyFile, newOwner(), { mode: 0o600 })
+  const mesh = { isOn: true, admission: 'accept', keyFile } as const
+  const laptop = await openMachine(t, 'laptop', '', { mesh })
+  await laptop.team.invite()
+  writeFileSync(keyFile, newOwner())
+  await eventually(() =>
+    laptop.team.invite().then(
+      () => false,
+      ({ message }) => /restart/.test(message),
+    ),
+  )
+  await (await reopen(t, laptop)).team.invite()
 })
 
 test('a new invitation of either side brings back the narrow role alone', slow, async (t) => {

@@ -121,6 +121,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       const left = [...remaining, ...unchecked].map(({ kind }) => kind)
       const hint = `myelin trust remove ${peer}`
       if (left.length > 0) logger.log('warn', 'removal-incomplete', { left: left.join(), hint })
+      return unchecked.length === 0
     },
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     previewPeer: (peer: AgentId) => {

@@ -18,7 +18,9 @@ export const meshUse = defineCommand({
     using key = parseMeshKey(text, 'the text')
     await saveMeshKey(key)
     const file = meshKeyPath(undefined)
-    output.result({ file }, () => [`saved in ${file}; your running agents use it from now on`])
+    output.result({ file }, () => [
+      `saved in ${file}; your running agents use it from now on, but restart one that has coding agents`,
+    ])
     return 0
   },
 })

@@ -58,14 +58,24 @@ export async function openAssistants(
 ): Promise<RunningAssistants & AllDuties> {
   const { fabric: agent, home, core, judge, guard, clock, random, logger } = host
   const { store, passphrase, path } = home
-  const keys = await openMachineKeys({ store, passphrase, random, meshKey: core.meshKey })
+  const { meshKey } = core
+  const isOwnerOutdated = (): boolean => core.meshKey !== meshKey
+  const keys = await openMachineKeys({ store, passphrase, random, meshKey })
   await using opened = new AsyncDisposableStack()
   const { tracer } = opened.use(await core.openTracer())
   const registry = await TeamRegistry.open(store, logger)
   const chosen = registry.state.name?.text
   const ownership = await Ownership.open({ agent, key: keys.owner, clock, random }, chosen)
   const shared = { agent, ownership, signer: home.keys, clock, random, logger }
-  const team = new Team({ ...shared, registry, core, judge, guard, trust: home.trust })
+  const team = new Team({
+    ...shared,
+    registry,
+    core,
+    judge,
+    guard,
+    trust: home.trust,
+    isOwnerOutdated,
+  })
   const database = openDatabase(path && join(path, databaseName), logger)
   const machine = opened.use(
     await LocalMachine.open({

@@ -22,8 +22,8 @@ export interface TeamCore {
   watchJoinSecrets(shown: (peer: AgentId, secret: Uint8Array) => void): Disposable
   /** Blocks a peer, and ends the rights that were lent to it or by it. Resolves when that is on disk. */
   shutOut(peer: AgentId, reason: string): Promise<void>
-  /** Ends the part of a removed peer in every feature. Never rejects. */
-  forgetPeer(peer: AgentId): Promise<void>
+  /** Ends the part of a removed peer in every feature. Resolves with false if one could not be asked, and never rejects. */
+  forgetPeer(peer: AgentId): Promise<boolean>
   /** Trusts the issuer and connects to it. If that fails, the issuer has the trust that it had. */
   useJoinToken(
     token: string,
@@ -41,6 +41,8 @@ export interface TeamParts {
   readonly core: TeamCore
   readonly registry: TeamRegistry
   readonly ownership: Ownership
+  /** Whether the mesh key, from which the owner's key comes, has changed since the start. */
+  isOwnerOutdated(): boolean
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

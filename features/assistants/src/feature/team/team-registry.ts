@@ -10,7 +10,7 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { parseAgentId } from '@myelin/identity'
+import { type AgentId, parseAgentId } from '@myelin/identity'
 import { openNote } from './machine-note.ts'
 import { decisionType, readOwnerName } from './team-news.ts'
 import { type Decision, type KeptInvitation, TeamState } from './team-state.ts'
@@ -25,6 +25,8 @@ interface TeamFile {
   readonly restoredMs: number
   readonly decisions: readonly Decision[]
   readonly machines: readonly { readonly note: string; readonly broughtBy: string }[]
+  readonly unnoted?: readonly (readonly [host: AgentId, owner: AgentId])[]
+  readonly unfinished?: readonly AgentId[]
   readonly invitations: Readonly<Record<string, KeptInvitation>>
 }
 
@@ -85,7 +87,16 @@ function encodeState(state: TeamState): string {
     broughtBy,
   }))
   const invitations = Object.fromEntries(state.invitations)
-  const file: TeamFile = { version, name, restoredMs, decisions, machines, invitations }
+  const removals = { unnoted: [...state.unnoted], unfinished: [...state.unfinished] }
+  const file: TeamFile = {
+    version,
+    name,
+    restoredMs,
+    decisions,
+    machines,
+    ...removals,
+    invitations,
+  }
   return `${JSON.stringify(file, null, 2)}\n`
 }
 
@@ -113,6 +124,13 @@ function decodeState(file: TeamFile): TeamState {
     expect(note !== undefined && by.ok, 'machines')
     state.note({ ...note, broughtBy: by.value })
   }
+  const { unnoted = [], unfinished = [] } = file
+  expect(
+    [...unnoted.flat(), ...unfinished].every((id) => parseAgentId(id).ok),
+    'unnoted or unfinished',
+  )
+  state.unnoted = new Map(unnoted)
+  for (const host of unfinished) state.unfinished.add(host)
   for (const [id, invitation] of Object.entries(file.invitations)) {
     expect([invitation.atMs, invitation.expiresMs].every(Number.isSafeInteger), 'invitations')
     expect(Array.isArray(invitation.refused ?? []), 'invitations')

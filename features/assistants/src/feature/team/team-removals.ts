@@ -2,6 +2,7 @@
 // blocked, so that no further role, certificate, introduction or access token lets them in. The block
 // ends when the team takes them back, or an operator trusts one of them by hand.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { AgentId } from '@myelin/identity'
 import { invitationIdOf } from './invitation-text.ts'
 import type { TeamParts } from './team-parts.ts'
@@ -10,8 +11,8 @@ import type { Decision, TeamState } from './team-state.ts'
 /** It begins like that of `myelin trust remove`, so that `myelin trust add` lifts the block. */
 const reason = 'removed from the team'
 
-interface RemovalParts extends Pick<TeamParts, 'clock' | 'core' | 'guard' | 'ownership' | 'trust'> {
-  state(): TeamState
+interface RemovalParts
+  extends Pick<TeamParts, 'clock' | 'core' | 'guard' | 'ownership' | 'registry' | 'trust'> {
   /** The machines whose invitation this one is using. */
   readonly joining: ReadonlySet<AgentId>
 }
@@ -19,17 +20,21 @@ interface RemovalParts extends Pick<TeamParts, 'clock' | 'core' | 'guard' | 'own
 export class TeamRemovals implements Disposable {
   readonly #parts: RemovalParts
   /** The owners of trusted machines, because a colleague can push notes out with newer ones. */
-  readonly #owners = new Map<AgentId, AgentId>()
+  readonly #owners: Map<AgentId, AgentId>
   /** Removed machines that have shown an invitation, with its id. */
   readonly #returning = new Map<AgentId, string>()
   readonly #forgetting = new Map<AgentId, Promise<unknown>>()
+  /** The unfinished removals that this run has tried. */
+  readonly #tried = new Set<AgentId>()
   readonly #watching: Disposable
   /** The state at the start, or when it was last followed. */
   #followed: TeamState
+  #isDisposed = false
 
   constructor(parts: RemovalParts) {
     this.#parts = parts
-    this.#followed = parts.state()
+    this.#followed = parts.registry.state
+    this.#owners = new Map(parts.registry.state.unnoted)
     this.#watching = parts.core.watchJoinSecrets((host, secret) => {
       const id = invitationIdOf(secret)
       if (!this.#isBlocked(host) || !this.#isInvited(host, id)) return
@@ -50,8 +55,8 @@ export class TeamRemovals implements Disposable {
 
   /** Call it for one change at a time. */
   async follow(): Promise<void> {
-    const { guard, trust } = this.#parts
-    const state = this.#parts.state()
+    const { registry, guard, trust } = this.#parts
+    const state = this.#parts.registry.state
     const { notes, decisions } = state
     for (const host of this.#owners.keys())
       if (trust.get(host) === undefined && !this.#isBlocked(host)) this.#owners.delete(host)
@@ -61,15 +66,21 @@ export class TeamRemovals implements Disposable {
       else if (this.#isBlocked(host)) guard.restraints.lift(host)
     }
     this.#followed = state
+    const unnoted = new Map([...this.#owners].filter(([host]) => !notes.has(host)))
+    if (!isDeepStrictEqual(unnoted, state.unnoted))
+      await registry.change((next) => {
+        next.unnoted = unnoted
+      })
   }
 
   [Symbol.dispose](): void {
+    this.#isDisposed = true
     this.#watching[Symbol.dispose]()
   }
 
   #isOut(host: AgentId): boolean {
     const { ownership, trust } = this.#parts
-    const { decisions } = this.#parts.state()
+    const { decisions } = this.#parts.registry.state
     const owner = this.#owners.get(host)
     if (owner === ownership.id || this.#parts.joining.has(host)) return false
     if (this.#isInvited(host, this.#returning.get(host))) return false
@@ -86,7 +97,7 @@ export class TeamRemovals implements Disposable {
 
   #isInvited(host: AgentId, id: string | undefined): boolean {
     const { clock } = this.#parts
-    const state = this.#parts.state()
+    const state = this.#parts.registry.state
     const invitation = id === undefined ? undefined : state.invitations.get(id)
     if (invitation === undefined || clock.wallMs() >= invitation.expiresMs) return false
     return state.outranks(invitation, host, this.#owners.get(host))
@@ -97,17 +108,29 @@ export class TeamRemovals implements Disposable {
   }
 
   async #shutOut(host: AgentId): Promise<void> {
-    const { core, guard, trust } = this.#parts
+    const { registry, core, guard, trust } = this.#parts
     const before = guard.restraints.get(host)
-    if (before === undefined || before.untilMs !== undefined) {
-      await core.shutOut(host, reason)
+    const isNew = before === undefined || before.untilMs !== undefined
+    if (isNew) await core.shutOut(host, reason)
+    const isTrusted = trust.get(host) !== undefined
+    const isResumed = this.#parts.registry.state.unfinished.has(host) && !this.#tried.has(host)
+    if ((isNew || isTrusted || isResumed) && !this.#forgetting.has(host)) {
+      await registry.change((state) => state.unfinished.add(host))
+      this.#tried.add(host)
       // This may run while the agent opens its features, so it must not wait for them.
-      const forgotten = Promise.resolve().then(() => core.forgetPeer(host))
+      const forgotten = Promise.resolve().then(() => this.#forget(host))
       this.#forgetting.set(
         host,
         forgotten.finally(() => this.#forgetting.delete(host)),
       )
     }
-    if (trust.get(host) !== undefined) await trust.lapse(host)
+    if (isTrusted) await trust.lapse(host)
+  }
+
+  async #forget(host: AgentId): Promise<void> {
+    const { registry, core } = this.#parts
+    if (!(await core.forgetPeer(host)) || this.#isDisposed) return
+    // If this write fails, the next start only repeats the work.
+    await registry.change((state) => state.unfinished.delete(host)).catch(() => {})
   }
 }

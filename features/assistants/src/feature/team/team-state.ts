@@ -39,6 +39,10 @@ export class TeamState {
     machine: new Map<AgentId, Decision>(),
   }
   readonly notes = new Map<AgentId, KeptNote>()
+  /** The owners of machines that are trusted or blocked here, and whose notes newer ones have pushed out. */
+  unnoted: ReadonlyMap<AgentId, AgentId> = new Map()
+  /** Removed machines whose memberships and shares may not have ended here yet. */
+  readonly unfinished = new Set<AgentId>()
   readonly invitations = new Map<string, KeptInvitation>()
 
   get allDecisions(): Decision[] {
@@ -121,8 +125,10 @@ export class TeamState {
   }
 
   copy(): TeamState {
-    const copy = Object.assign(new TeamState(), { name: this.name, restoredMs: this.restoredMs })
+    const { name, restoredMs, unnoted } = this
+    const copy = Object.assign(new TeamState(), { name, restoredMs, unnoted })
     for (const one of this.allDecisions) copy.decisions[one.about].set(one.id, one)
+    for (const host of this.unfinished) copy.unfinished.add(host)
     for (const [host, note] of this.notes) copy.notes.set(host, note)
     for (const [id, invitation] of this.invitations) copy.invitations.set(id, invitation)
     return copy

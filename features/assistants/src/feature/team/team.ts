@@ -47,8 +47,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   constructor(parts: TeamParts) {
     this.links = this.#opened.use(new TeamLinks(parts))
     const { joining } = this.links
-    const state = () => parts.registry.state
-    this.removals = this.#opened.use(new TeamRemovals({ ...parts, state, joining }))
+    this.removals = this.#opened.use(new TeamRemovals({ ...parts, joining }))
     const follow = () => this.#follow()
     const exchange = new TeamExchange({ ...parts, follow, sideOf: (host) => this.#sideOf(host) })
     this.#parts = { ...parts, exchange, follow, joining }
@@ -111,6 +110,7 @@ export class Team implements MachineTeam, AsyncDisposable {
 
   async invite(options: Parameters<MachineTeam['invite']>[0] = {}): Promise<TeamInvitation> {
     checkOptions('team.invite', options, { lifetimeMs: is.number })
+    this.#requireCurrentOwner()
     const invitation = await invite(this.#parts, options.lifetimeMs)
     // The colleague will get the other machines of this owner in the first answer.
     this.#plan(soonMs)
@@ -124,6 +124,7 @@ export class Team implements MachineTeam, AsyncDisposable {
   async join(token: string, options: Parameters<MachineTeam['join']>[1] = {}): Promise<TeamMember> {
     checkOptions('team.join', options, { signal: is.signal })
     if (typeof token !== 'string') throw teamError('the invitation has to be a text')
+    this.#requireCurrentOwner()
     const { owner, ownerName } = await join(this.#parts, token, options.signal)
     return memberOf(owner, ownerName)
   }
@@ -195,6 +196,14 @@ export class Team implements MachineTeam, AsyncDisposable {
   get #isInUse(): boolean {
     const { name, decisions, invitations } = this.#parts.registry.state
     return name !== undefined || decisions.owner.size > 0 || invitations.size > 0
+  }
+
+  /** A colleague who accepted the old key would let in the machines that the new one shuts out. */
+  #requireCurrentOwner(): void {
+    if (this.#parts.isOwnerOutdated())
+      throw teamError(
+        'your mesh key has changed, and with it your fingerprint; restart this agent first',
+      )
   }
 
   #sideOf(host: AgentId): 'own' | 'colleague' | undefined {
