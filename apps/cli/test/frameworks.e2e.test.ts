@@ -86,7 +86,7 @@ for (const [page, [caller, worker]] of Map.groupBy(samples, ({ page }) => page))
       assert.ok(isStatedOutput(caller!, stdout), stdout + stderr)
 
       await run(worker!)
-      const watched = await alice.run(words('job submit chat story --watch --json'))
+      const watched = await alice.run(words('job submit chat story --at bob --watch --json'))
       const values = watched.stdout
         .trim()
         .split('\n')
