@@ -25,6 +25,7 @@ interface Case {
   readonly stores: readonly (BrokerKind | undefined)[]
   readonly kind?: Kind
   readonly needsRelease?: false
+  readonly commit?: string
   run(stage: Stage, released: string): Promise<void>
 }
 
@@ -46,6 +47,7 @@ const cases: readonly Case[] = [
     title: 'the current Python SDK uses a released agent',
     stores: keeper,
     kind: 'Python',
+    commit: '5f0338bc',
     run: releasedAgent,
   },
   {
@@ -72,15 +74,22 @@ const cases: readonly Case[] = [
 
 const bundle = await bundlePrograms(programs)
 /** The first test that needs the release installs it, because only a test may take that long. */
-let release: Promise<string | undefined> | undefined
+const releases = new Map<string, Promise<string | undefined>>()
 
-for (const { title, stores, kind = 'TypeScript', needsRelease = true, run } of cases)
+for (const {
+  title,
+  stores,
+  kind = 'TypeScript',
+  needsRelease = true,
+  commit = releasedCommit,
+  run,
+} of cases)
   for (const store of stores) {
     const options = { skip: store?.skip || skips[kind], tags: ['slow'] }
     test(`${store?.name ?? 'SQLite'}: ${title}`, options, async (t) => {
-      if (needsRelease) release ??= bundleReleased(programs)
-      const released = needsRelease ? await release : ''
-      if (released === undefined) return t.skip(`this clone lacks the commit ${releasedCommit}`)
+      const install = () => bundleReleased(programs, commit)
+      const released = needsRelease ? await releases.getOrInsertComputed(commit, install) : ''
+      if (released === undefined) return t.skip(`this clone lacks the commit ${commit}`)
       await using broker = await store?.start()
       await using stage = await new Stage({ kind, bundle, broker }).open()
       await run(stage, released).catch((error: unknown) => {
