@@ -167,7 +167,7 @@ test('who leaves costs one new key for all who leave with it, and no message', a
 test('the owner admits by role and by its own word, so many and no more', async () => {
   const world = new World()
   const policy = {
-    member: { sends: ['*'], receives: ['*'], subscribes: true },
+    member: { sends: ['*'], receives: ['*'] },
     reader: { sends: ['echo'], receives: ['data'] },
     stranger: { sends: ['echo'], receives: ['echo'] },
   }

@@ -211,7 +211,7 @@ export class Rulebook {
     const isSender = (role: string) => {
       const rules = ruleOf(this.#rules.policy, role)
       if (rules === undefined || rules.sends.every(isNetworkPattern)) return false
-      return reachesResource(rules, 'sends', resource)
+      return reachesResource(role, rules, 'sends', resource)
     }
     if (!coversResource(within, resource) || !roles.some(isSender)) return false
     return lender === undefined || this.#sendsAbout(lender, resource)

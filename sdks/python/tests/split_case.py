@@ -23,7 +23,6 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
-subscribes = true
 capabilities = ["forward-propagation", "backpropagation"]
 [roles.reader]
 sends = ["*"]

@@ -25,7 +25,6 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
-subscribes = true
 [roles.narrow]
 sends = ["open", "needy", "paced"]
 receives = ["*"]
@@ -118,7 +117,8 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         settings = {"access.policyFile": str(cls.folder / "policy.toml")}
         cls.host = SyncAgent(cls.folder / "bob", name="bob", listen=LOOPBACK, settings=settings)
         cls.guest = SyncAgent(cls.folder / "alice", name="alice")
-        cls.enterClassContext(cls.guest).join(cls.enterClassContext(cls.host).invite())
+        token = cls.enterClassContext(cls.host).invite(roles=["member"])
+        cls.enterClassContext(cls.guest).join(token, roles=["member"])
 
     async def asyncSetUp(self):
         asyncio.get_running_loop().set_debug(False)

@@ -32,7 +32,6 @@ POLICY = """
 [roles.member]
 sends = ["*"]
 receives = ["*"]
-subscribes = true
 capabilities = ["forward-propagation", "backpropagation"]
 [roles.reader]
 sends = ["*"]

@@ -79,8 +79,6 @@ export const defaultPolicy: Policy = {
   member: {
     sends: ['*', ...namedOnly.sends],
     receives: ['*', ...namedOnly.receives],
-    publishes: true,
-    subscribes: true,
     capabilities: everyCapability,
   },
   /** A peer with the capabilities of its certificate. In a broker, the key of the queues gives it the rest. */

@@ -24,7 +24,7 @@ export interface RoleRules {
   readonly except?: readonly string[] | undefined
   /**
    * Whether it may publish to this agent, and learn of its subscriptions. By default it may, unless
-   * it sends `*` and `resources` names no topic.
+   * it sends `*`, is not `member`, and `resources` names no topic.
    */
   readonly publishes?: boolean | undefined
   /** Whether it gets publications, broadcasts and anycast requests. The default follows from `receives` alike. */
@@ -113,7 +113,7 @@ export function allows(
   return roles.some((role) => {
     const rules = ruleOf(policy, role)
     if (rules === undefined || !coversType(rules, direction, type)) return false
-    return resource === undefined || reachesResource(rules, direction, resource)
+    return resource === undefined || reachesResource(role, rules, direction, resource)
   })
 }
 
@@ -124,14 +124,22 @@ function coversType(rules: RoleRules, direction: Direction, type: string): boole
   return rules[direction].some(fits)
 }
 
-export function reachesResource(rules: RoleRules, direction: Direction, resource: string): boolean {
-  if (isTopic(resource) && !hasTopics(rules, direction)) return false
+export function reachesResource(
+  role: string,
+  rules: RoleRules,
+  direction: Direction,
+  resource: string,
+): boolean {
+  if (isTopic(resource) && !hasTopics(role, rules, direction)) return false
   return rules.resources?.some((pattern) => matches(pattern, resource)) ?? true
 }
 
-function hasTopics(rules: RoleRules, direction: Direction): boolean {
+function hasTopics(role: string, rules: RoleRules, direction: Direction): boolean {
   const stated = direction === 'sends' ? rules.publishes : rules.subscribes
-  return stated ?? (!rules[direction].includes('*') || rules.resources?.some(isTopic) === true)
+  if (stated !== undefined) return stated
+  return (
+    role === 'member' || !rules[direction].includes('*') || (rules.resources ?? []).some(isTopic)
+  )
 }
 
 function isTopic(resource: string): boolean {
@@ -142,7 +150,9 @@ function isTopic(resource: string): boolean {
 export function audienceRoles(policy: Policy, roles: readonly string[], type: string): string[] {
   return roles.filter((role) => {
     const rules = ruleOf(policy, role)
-    return rules !== undefined && (hasTopics(rules, 'receives') || rules.receives.includes(type))
+    return (
+      rules !== undefined && (hasTopics(role, rules, 'receives') || rules.receives.includes(type))
+    )
   })
 }
 
