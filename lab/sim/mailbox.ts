@@ -141,7 +141,8 @@ function run(simulation: Simulation, from: Side, to: Side): void {
   const work = async () => {
     for (let number = 1; number <= mails; number += 1) {
       if (answered.has(number)) continue
-      const payload = new Uint8Array(random.pick([4, 40, 2_000]))
+      // A key stands for one content, also in the next life.
+      const payload = new Uint8Array([4, 40, 2_000][number % 3] as number)
       new DataView(payload.buffer).setUint32(0, number)
       const options = {
         priority: rankOf(number),
