@@ -79,7 +79,7 @@ test('the latest caller key is sealed, and outlasts a backup', slow, async (t) =
   for (const file of readdirSync(home, { withFileTypes: true }).filter((one) => one.isFile()))
     for (const secret of [Buffer.from(callerKey), base64urlEncode(callerKey), address.slice(0, 48)])
       assert.ok(!readFileSync(join(home, file.name)).includes(secret), file.name)
-  await saveFolder({ folder: home, target: from })
+  await saveFolder({ folder: home, target: from, unencrypted: true })
   await restoreFolder({ from, folder })
   await confirmRestore(folder)
   await using again = await createAgent({ home: folder, passphrase })
