@@ -42,7 +42,7 @@ export class Faults {
   #victims(leader: string | undefined): readonly ClusterMember[] {
     const members = this.#members
     if (chance(0.1)) return members
-    if (chance(0.2)) return members.filter(() => chance(0.5))
+    if (chance(0.2)) return [...new Set([pick(members), ...members.filter(() => chance(0.5))])]
     const leading = members.filter(({ name }) => name === leader)
     return [leading[0] !== undefined && chance(0.5) ? leading[0] : pick(members)]
   }
