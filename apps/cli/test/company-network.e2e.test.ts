@@ -77,7 +77,7 @@ test('behind Squid, an agent joins, takes a job and uses a tool server', {
     'up --listen ws://127.0.0.1:4001 --set announce=wss://hub.test --set websocket.path=/agents',
   ).says(/4001/)
   await eventually(() => answering(desk, '10.1.0.1', [3128]).length > 0)
-  const [token] = /myelin-join-\S+/.exec(await hub('invite').ended) ?? []
+  const [token] = /myelin-join-\S+/.exec(await hub('invite --role worker --role peer').ended) ?? []
   const proxy = { HTTPS_PROXY: `http://ann:${encodeURIComponent(password)}@10.1.0.1:3128` }
 
   assert.match(
