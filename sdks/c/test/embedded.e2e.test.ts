@@ -68,7 +68,10 @@ test('requests, streams, topics and mail work, and nothing leaks', options, asyn
   await run('call join {"token":"nonsense"}', 'error BROWSER_JOIN')
   await run('call invite', 'error NODE_DOOR')
   await run('send desk note early', 'error NODE_PEER')
-  assert.equal((await call('join', { token: await desk.invite() })).agent, desk.id)
+  assert.equal(
+    (await call('join', { token: await desk.invite({ roles: ['subscriber'] }) })).agent,
+    desk.id,
+  )
   const { agent: id } = await call('status')
   await run('request desk echo 0 *300000', 'ok echo *300000')
   await run('ask-stream desk words -')

@@ -15,7 +15,7 @@ const folder = resolve(import.meta.dirname, '..')
 const copy = newFolder({ after })
 let building: Promise<void> | undefined
 
-async function runSample(t: TestContext, name: string): Promise<void> {
+async function runSample(t: TestContext, name: string, tool: string): Promise<void> {
   if (building === undefined)
     cpSync(folder, copy, { recursive: true, filter: (path) => path !== join(folder, 'build') })
   building ??= buildLibrary(join(copy, 'build'))
@@ -23,7 +23,10 @@ async function runSample(t: TestContext, name: string): Promise<void> {
   const place = join(copy, name)
   const commands = readmeBlock(place, 'sh').trim().split('\n')
   const [program, ...words] = (commands.pop() as string).split(' ').slice(0, -1)
-  const found = await runIn(place, ['sh', '-ec', [...commands, `command -v ${program}`].join('\n')])
+  // GNUstep needs the compiler of its own distribution, because not every GCC knows Objective-C.
+  const beside = `PATH=$(dirname "$(command -v ${tool})"):$PATH`
+  const script = [beside, ...commands, `command -v ${program}`].join('\n')
+  const found = await runIn(place, ['sh', '-ec', script])
   const path = found.trim().split('\n').at(-1) as string
   const start = (token?: string) => new App(t, [path, ...words, ...(token ? [token] : [])], place)
 
@@ -48,5 +51,5 @@ for (const [language, name, tool] of [
   test(
     `without Node.js, the sample for ${language} joins, answers, and gets its mail after a restart and a freeze`,
     { skip: skipWithoutEngine(tool), tags: ['slow'] },
-    (t) => runSample(t, name),
+    (t) => runSample(t, name, tool),
   )
