@@ -58,7 +58,8 @@ function start({
   const home = code.home ?? join(root, String(scenes))
   const door = isOverTls ? '/ip4/127.0.0.1/tcp/0/tls' : `/memory/daemon-${scenes}`
   const listen = code.listen ?? [door]
-  const loaded = loadConfiguration({ code: { name: 'alice', ...doorTls, ...code, listen } })
+  const tls = listen.includes(door) ? doorTls : {}
+  const loaded = loadConfiguration({ code: { name: 'alice', ...tls, ...code, listen } })
   assert.ok(loaded.ok)
   const given = { ...(prepare && { prepare }), ...(readAgain && { readAgain }) }
   return startDaemon({ configuration: loaded.value, home, logger, ...given })
