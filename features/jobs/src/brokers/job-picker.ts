@@ -73,7 +73,7 @@ export class JobPicker {
     if (excluded === undefined) return undefined
     const refusal = this.#parts.exchange.refusalOf(excluded)
     if (refusal !== undefined) return `the submitter ${excluded} ${refusal}`
-    return `no role of the submitter ${excluded} here allows it to receive "myelin-job-work"`
+    return `no role of the submitter ${excluded} here allows it to receive "myelin-job-work"; to grant it, run: myelin trust add ${excluded} --add-role dispatcher`
   }
 
   /** Whether its queue is paused, or the worker cools down. */

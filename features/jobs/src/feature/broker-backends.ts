@@ -99,7 +99,8 @@ export class BrokerBackends {
       credentials: this.#host.core.credentials,
       sign: signingInTurns(home.keys, clock),
       signsResults: home.keys instanceof AgentKeys,
-      mayGive: (agent, queue) => allows(this.#host, { agent, right: 'give', queue }),
+      mayGive: (agent, queue) =>
+        allows(this.#host, { agent, right: 'give', queue, isInBroker: true }),
       pass: () => this.#host.core.record().pass,
       rules: deedRules(this.#host),
       peers: trustedPeers(this.#host),
