@@ -36,7 +36,7 @@ test('a backup has the settings of the daemon, and a restore overwrites none', {
   assert.match(plain.stderr, /has a passphrase; set MYELIN_PASSPHRASE .* --unencrypted/)
   // The refusal has left no folder, which would be in the way.
   const asked = await runMyelin([...saving.with(1, place('plain')), '--unencrypted'], { cwd: root })
-  assert.deepEqual([plain.code, asked.code], [2, 0], asked.stderr)
+  assert.deepEqual([plain.code, asked.code], [1, 0], asked.stderr)
   const saved = await runMyelin(saving, { ...before, cwd: root })
   assert.equal(saved.code, 0, saved.stderr)
 
