@@ -48,6 +48,7 @@ test('behind nginx, a hub applies access.deny to its callers, or refuses them al
   await hub('down').ended
   assert.doesNotMatch(await named.ended, /no effect/)
 
+  await hub('config forget access.trustedProxies').ended
   const unnamed = hub(`${up?.replace(/ --set access\.trustedProxies=\S+/, '')}`, denying)
   await unnamed.says(/access\.deny has no effect.*access\.trustedProxies/)
   await unnamed.says(/^address/m)
