@@ -50,7 +50,7 @@ test('an agent serves A2A in its sessions, and knows its clients by their keys',
   assert.deepEqual(kinds, ['task', 'artifactUpdate', 'statusUpdate'])
   await assert.rejects(client.getTask({ tenant: '', id: 'none' }), { name: /TaskNotFoundError/ })
   const other = await fetch(`${server.url}/tasks/${answer.id}`, {
-    headers: { 'a2a-version': '1.0' },
+    headers: { 'a2a-version': '1.0', authorization: `Bearer ${server.token}` },
   })
   assert.equal(other.status, 404)
 })
