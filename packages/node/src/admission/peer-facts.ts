@@ -151,9 +151,10 @@ function allRoles(
   certificate: () => CertificateFinding,
 ): readonly string[] {
   const { agent, roles: stored, source } = entry
-  if (hasFixedRoles(entry)) return stored
+  const isFixed = hasFixedRoles(entry)
+  if (isFixed && source === 'manual') return stored
   const named = relays?.has(agent) ? [...new Set([...stored, 'relay'])] : stored
-  if (source === 'mesh') return named
+  if (isFixed || source === 'mesh') return named
   const byPass = meshTrust?.addedRoles(agent) ?? []
   // A pass comes before a certificate, as it does for an agent that is not named.
   const isCertified = byPass.length === 0 && certificate().state === 'valid'
