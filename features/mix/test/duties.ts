@@ -44,12 +44,12 @@ export const uses: readonly Use[] = [
         says: 'Refuses, because a mix stores nothing; `mix.isOn = false` ends it.',
         refusal: /set mix\.isOn to false and restart/,
         follow: async ({ ann, bob }) => {
-          ann.settings['mix.isOn'] = false
+          Object.assign(ann.settings, { 'mix.isOn': false, 'mix.mode': 'performance' })
           await ann.restart()
           await until(async () => assert.ok(!(await isMixAt(bob, ann))))
         },
         anew: async ({ ann, bob }) => {
-          ann.settings['mix.isOn'] = true
+          Object.assign(ann.settings, { 'mix.isOn': true, 'mix.mode': 'balanced' })
           await ann.restart()
           await until(async () => assert.ok(await isMixAt(bob, ann)))
         },
