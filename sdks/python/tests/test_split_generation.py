@@ -375,7 +375,7 @@ class Generation(SplitCase):
         self.assert_freed()
 
     def test_activations_above_the_packet_limit_pass(self):
-        sizes = {"hidden_size": 1024, "intermediate_size": 8, "head_dim": 2}
+        sizes = {"hidden_size": 1024, "intermediate_size": 8, "head_dim": 2, "initializer_range": 0.02}
         whole, split = self.both(self.saved(**sizes))
         ids = torch.randint(97, (80, 64))
         with torch.no_grad():
