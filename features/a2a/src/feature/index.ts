@@ -29,13 +29,6 @@ export const a2a: Feature<object, Record<never, never>, { readonly commandHost: 
       save: 'copy',
       restore: 'starts anew',
     },
-    {
-      path: 'a2a-token',
-      opensFeature: false,
-      writers: 'own lock',
-      save: 'never',
-      restore: 'starts anew',
-    },
   ],
   restore: async (restoring) => (await import('./a2a-stores.ts')).restoreA2a(restoring),
   attach: ({ home: { path }, fabric }) => ({
