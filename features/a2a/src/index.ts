@@ -29,12 +29,7 @@ export {
 } from './letter-worker.ts'
 export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
-export type {
-  A2aHttpServer,
-  /** @deprecated Use `A2aHttpServer`. */
-  A2aHttpServer as HttpDoor,
-} from './server.ts'
-export { type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
+export { type A2aHttpServer, type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
 export { sessionBinding } from './session-binding.ts'
 export { sessionTransport } from './session-transport.ts'
 export {

@@ -10,7 +10,6 @@ export {
   checkReceipt,
   forwardRequests,
   type HookRules,
-  type HttpDoor,
   type JobWorkerOptions,
   jobWorker,
   LetterOffice,
