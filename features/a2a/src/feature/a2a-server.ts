@@ -101,7 +101,7 @@ export async function openA2aServer(
     }),
   )
   // A second server has been refused by now, so it leaves the token of the first alone.
-  const tokenFile = resolve(home, 'a2a-token')
+  const tokenFile = resolve(home, 'myelin-a2a-token')
   open.use(await publishToken(server.token, tokenFile))
   const opened = open.move()
   const cards = agents.map(({ path }) =>

@@ -39,7 +39,7 @@ async function serve(...rest: readonly string[]) {
 }
 
 const ownHeader = () => ({
-  authorization: `Bearer ${readFileSync(join(home, 'a2a-token'), 'utf8').trim()}`,
+  authorization: `Bearer ${readFileSync(join(home, 'myelin-a2a-token'), 'utf8').trim()}`,
 })
 
 async function post(url: string, text: string, headers: object = ownHeader()) {
@@ -126,7 +126,7 @@ test('a server that others can reach needs TLS', async () => {
 })
 
 test('other users of the machine are refused, and the token of its owner ends with the server', async () => {
-  const file = join(home, 'a2a-token')
+  const file = join(home, 'myelin-a2a-token')
   let earlier = {}
   for (const _ of [1, 2]) {
     await using server = await serve('reviewer')

@@ -32,7 +32,7 @@ test('letters and jobs get their own answers, jobs also across a restart of the 
     startMyelin(['a2a', 'serve', 'reviewer', '--queue', 'echo', '--port', '0', '--home', home]),
   )
   const [url] = /http:\/\/[^/]+/.exec(await server.line(/^listening:/)) ?? []
-  const authorization = `Bearer ${readFileSync(join(home, 'a2a-token'), 'utf8').trim()}`
+  const authorization = `Bearer ${readFileSync(join(home, 'myelin-a2a-token'), 'utf8').trim()}`
   const begin = async (path: string) => {
     const [client] = clientsOf(`${url}/${path}`) as [TestClient]
     const call = (method: string, params: Json) => client.call(method, params, { authorization })

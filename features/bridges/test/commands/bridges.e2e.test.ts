@@ -52,7 +52,7 @@ test('programs that speak HTTP send, ask and hear', async () => {
   const bridge = await start('web', ['bridge', 'http', '--port', '0'])
   const url = (await bridge.line(/^bridge at/)).replace('bridge at ', '').trim()
   const agent = await introduce('web')
-  const tokenFile = join(folder, 'web', 'bridge-token')
+  const tokenFile = join(folder, 'web', 'myelin-bridge-token')
   assert.equal(statSync(tokenFile).mode & 0o077, 0)
   const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`
   const post = (path: string, body: string, headers = {}) =>

@@ -4,7 +4,7 @@ import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** Files that belong to one process or one moment. */
-const passing = /\.lock$|-wal$|-shm$|-journal$|-place$|\.tmp$/
+const passing = /\.lock$|-wal$|-shm$|-journal$|-place$|\.tmp$|^myelin-\w+-token$/
 /** What a backup or a restore is still writing; see new-folder.ts. */
 const unfinished = /\.partial-.*-\d+-\w+$/
 const databaseName = /\.(?:db|sqlite3?)$/

@@ -191,3 +191,17 @@ test('a restored agent signs no tree of its audit log that differs from one that
   assert.equal(checkLog(ended, { policy }).damage, undefined)
   ended[Symbol.dispose]()
 })
+
+test('a backup leaves out the tokens of running servers', async () => {
+  const home = join(root, 'served')
+  const [target, folder] = [`${home}-backup`, `${home}-again`]
+  await using _agent = await createAgent({ home })
+  const names = ['myelin-a2a-token', 'myelin-bridge-token', 'my-own-token']
+  for (const name of names) writeFileSync(join(home, name), 'secret')
+  await saveFolder({ folder: home, target })
+  await restoreFolder({ from: target, folder })
+  assert.deepEqual(
+    names.filter((name) => existsSync(join(folder, name))),
+    ['my-own-token'],
+  )
+})

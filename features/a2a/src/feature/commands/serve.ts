@@ -11,7 +11,7 @@ export const a2aServe = defineA2a({
   summary: 'Offer assistants, peers and jobs to programs that speak A2A.',
   details: [
     'Each ASSISTANT gets an agent card at /NAME/.well-known/agent-card.json, and the first one at the root, too. A message to it becomes a letter, and the answer the result of the task. "human" is the person who owns the machine.',
-    'Each client needs a token or a certificate. Yours is new at each start, in the file a2a-token of the home; others get a lasting one from "myelin a2a token". Beyond loopback, the server needs TLS: its own, or that of a proxy at --url.',
+    'Each client needs a token or a certificate. Yours is new at each start, in the file myelin-a2a-token of the home; others get a lasting one from "myelin a2a token". Beyond loopback, the server needs TLS: its own, or that of a proxy at --url.',
     'Tasks are stored in the home of the agent, so they survive a restart.',
   ],
   options: {

@@ -7,7 +7,7 @@ import { bridgeOptions, defineBridge } from '../bridge-command.ts'
 import { runningBridges } from '../running-bridges.ts'
 
 const tokenVariable = 'BRIDGE_TOKEN'
-const tokenFile = 'bridge-token'
+const tokenFile = 'myelin-bridge-token'
 
 export const bridgeHttp = defineBridge({
   name: 'bridge http',
