@@ -65,7 +65,7 @@ def main(role: str, name: str, *layers: str) -> None:
             return [hop.agent for hop in route_of(model)]
 
         calls |= {"address": lambda: agent.addresses[0], "load": load}
-        calls["trust"] = lambda address: agent.call("trust-add", agent=address)
+        calls["trust"] = lambda address: agent.call("trust-add", agent=address, roles=["member"])
     if role == "stage":
         serve_layers(agent, name, layers=range(*map(int, layers)), dtype=dtype)
     for line in sys.stdin:
