@@ -2,32 +2,89 @@
 
 from __future__ import annotations
 
+import asyncio
+import logging
 import re
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import Any
 
 from ._training_results import Round
 
+log = logging.getLogger("myelin")
+
 # Workers choose the names, and MLflow refuses others than these.
 _OTHER_CHARACTERS = re.compile(r"[^\w .-]|\.(?=\.|$)|^\.")
 _NAME_LENGTH_MAX = 100
+_CLOSE_SECONDS = 30
+
+_Write = Callable[[dict[str, float], int], None]
 
 
-def logger_for(target: Any) -> Callable[[Round], None]:
-    def to_tensorboard(result: Round) -> None:
-        for name, value in _figures(result).items():
-            target.add_scalar(name, value, result.round)
-        target.flush()
+class Tracker:
+    """Writes in a thread, since MLflow tries a server for minutes. What fails goes with the next round."""
 
-    def to_mlflow(result: Round) -> None:
-        target.log_metrics(_figures(result), step=result.round)
+    def __init__(self, target: Any) -> None:
+        if hasattr(target, "add_scalar"):
+            self._open = partial(_open_tensorboard, target)
+        elif hasattr(target, "log_metrics") and not hasattr(target, "create_run"):
+            self._open = partial(_open_mlflow, target)
+        else:
+            raise TypeError("log_to must be a SummaryWriter of TensorBoard, or the module mlflow")
+        self._thread = ThreadPoolExecutor(1, "myelin-tracker")
+        self._unwritten: deque[tuple[dict[str, float], int]] = deque()
+        self._failure: Exception | None = None
 
-    if hasattr(target, "add_scalar"):
-        return to_tensorboard
-    if hasattr(target, "log_metrics") and not hasattr(target, "create_run"):
-        return to_mlflow
-    raise TypeError("log_to must be a SummaryWriter of TensorBoard, or the module mlflow")
+    def add(self, result: Round) -> None:
+        self._unwritten.append((_figures(result), result.round))
+        self._submit()
+
+    async def close(self) -> None:
+        if self._unwritten:
+            self._submit()
+            await asyncio.wait([asyncio.wrap_future(self._thread.submit(bool))], timeout=_CLOSE_SECONDS)
+        self._thread.shutdown(wait=False, cancel_futures=True)
+        if rounds := [round for _, round in self._unwritten.copy()]:
+            log.warning(
+                "the tracker lacks the rounds from %d on: %s", rounds[0], self._failure or "no answer"
+            )
+
+    def _submit(self) -> None:
+        try:
+            self._thread.submit(self._write_all, self._open())
+        except Exception as error:
+            self._note(error)
+
+    def _write_all(self, write: _Write) -> None:
+        try:
+            while self._unwritten:
+                write(*self._unwritten[0])
+                self._unwritten.popleft()
+            self._failure = None
+        except Exception as error:
+            self._note(error)
+
+    def _note(self, error: Exception) -> None:
+        if self._failure is None:
+            log.warning("the tracker has failed, and gets this round with the next one: %s", error)
+        self._failure = error
+
+
+def _open_tensorboard(writer: Any) -> _Write:
+    def write(figures: dict[str, float], round: int) -> None:
+        for name, value in figures.items():
+            writer.add_scalar(name, value, round)
+        writer.flush()
+
+    return write
+
+
+def _open_mlflow(mlflow: Any) -> _Write:
+    """The active run is that of the calling thread."""
+    run = (mlflow.active_run() or mlflow.start_run()).info.run_id
+    return lambda figures, round: mlflow.log_metrics(figures, step=round, run_id=run)
 
 
 def _figures(result: Round) -> dict[str, float]:

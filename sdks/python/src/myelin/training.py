@@ -29,7 +29,7 @@ from . import _runtime
 from ._pieces import printable
 from ._training_aggregation import Aggregate, SiteUpdate, answer
 from ._training_files import RoundFiles, WeightsFile, frozen_of, shapes_of, weights_of, write_first
-from ._training_logs import logger_for
+from ._training_logs import Tracker
 from ._training_results import Progress, Round, SiteResult, progress_of, round_of
 from .errors import MyelinError
 
@@ -90,7 +90,7 @@ class Training:
         if (workers is None) == (not sites):
             raise TypeError("a training needs either workers or sites")
         weights, frozen = weights_of(weights, options.get("epsilon") is not None)
-        self.__aggregate, self.__log = aggregate, None if log_to is None else logger_for(log_to)
+        self.__aggregate, self.__log = aggregate, None if log_to is None else Tracker(log_to)
         self.__earlier = -1
         if not callable(values) and any("=" in name for name in values or ()):
             raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
@@ -293,7 +293,7 @@ class Training:
             self.__last = round_of(event, self.__files.take(event["round"]))
             self.__ungiven.append(self.__last)
             if self.__log is not None and event["round"] > self.__earlier:
-                self.__log(self.__last)
+                self.__log.add(self.__last)
         elif event.get("kind") == "resumed":
             self.__earlier = event["round"]
         elif event.get("kind") == "warning":
@@ -325,6 +325,8 @@ class Training:
                 self.__current.clear()
                 kept = self._given._file if self.__is_ending and self._given is not None else None
                 (kept or self.__checkpoint).hold()
+            if self.__log is not None:
+                await self.__log.close()
         finally:
             self._scratch.cleanup()
 
