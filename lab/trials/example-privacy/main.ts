@@ -3,7 +3,7 @@
 // the tests and samples that need Opacus, TensorBoard and MLflow.
 //
 //   npm run lab -- example-privacy [-- --data FOLDER]
-// inputs: sdks/python/tests/test_training_*.py docs/guides/private-examples.md
+// inputs: sdks/python/tests/test_{training_*,private_loops}.py docs/guides/private-examples.md
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync } from 'node:fs'
@@ -28,7 +28,13 @@ const own = {
 const env = { ...process.env, ...environment, ...own, MLFLOW_DISABLE_TELEMETRY: 'true' }
 const run = (...words: string[]) => execFileSync(python, words, { cwd: sdk, env, encoding: 'utf8' })
 
-run('-m', 'unittest', 'tests.test_training_opacus', 'tests.test_training_logs')
+run(
+  '-m',
+  'unittest',
+  'tests.test_private_loops',
+  'tests.test_training_opacus',
+  'tests.test_training_logs',
+)
 checkSamples('private-examples', folder.path, run)
 if (data === undefined) console.log('skipped: the training needs --data with a folder of MNIST')
 else {

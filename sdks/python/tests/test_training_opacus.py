@@ -1,6 +1,7 @@
 """Privacy for each example with a model of PyTorch."""
 
 import importlib.util
+import itertools
 import json
 import logging
 import tempfile
@@ -117,6 +118,24 @@ class OneTask(unittest.TestCase):
 
     def test_empty_batches_and_batches_in_parts_count_as_steps(self):
         self.train(nn.Linear(8, 2), loader=DataLoader(data(1)))
+        sizes = []
+
+        def flattening(model, optimizer, loader):
+            for inputs, labels in loader:
+                sizes.append(len(inputs))
+                steps(model, optimizer, [(inputs.view(inputs.size(0), -1), labels)])
+
+        never = {**PLAN, "exampleNoise": 1e-6, "exampleRate": 1e-9, "exampleSteps": 4}
+        task = PrivateTask(never, lambda: before, lambda _: None)
+        model = nn.Linear(8, 2)
+        before = {name: one.numpy().copy() for name, one in model.state_dict().items()}
+        optimizer, loader = task.begin(
+            model, torch.optim.SGD(model.parameters(), 1), DataLoader(data(1)), "sum", True
+        )
+        flattening(model, optimizer, itertools.islice(loader, 4))
+        task.close()
+        self.assertEqual(sizes, [2] * 4)
+        np.testing.assert_allclose(model.weight.detach(), before["weight"], atol=1e-4)
 
         def in_parts(model, optimizer, loader):
             with BatchMemoryManager(
@@ -125,6 +144,16 @@ class OneTask(unittest.TestCase):
                 steps(model, optimizer, parts)
 
         self.train(nn.Linear(8, 2), in_parts)
+
+    def test_a_model_trains_again_after_an_exception_in_a_pass(self):
+        def failing(model, _, loader):
+            model(torch.randn(7, 8))
+            raise MemoryError
+
+        model = nn.Sequential(nn.Linear(8, 8), nn.Linear(8, 2))
+        with self.assertRaises(MemoryError):
+            self.train(model, failing)
+        self.train(model)
 
     def test_the_model_may_clear_the_gradients(self):
         def clearing(model, optimizer, loader):
@@ -194,7 +223,9 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
         def evaluate(task):
             load(task)
             inputs, labels = held_out.tensors
-            return Measurement(2000, {"accuracy": model(inputs).argmax(1) == labels, "one": np.ones(2000)})
+            return Measurement(
+                2000, {"accuracy": model(inputs).argmax(1) == labels, "one": np.ones(2000)}, {"one": 1}
+            )
 
         return train, {"evaluate": evaluate, **options}
 
@@ -218,7 +249,9 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
         plan = {"epsilon": 4, "per": "example", "private": True}
         async with Training(self.model(), workers=4, rounds=2, per_round=3, **plan) as training:
             functions = {"evaluate": lambda task, _: options["evaluate"](task)}
-            await simulate(training.tokens, lambda task, _: train(task), **functions, **plan)
+            await simulate(
+                training.tokens, lambda task, _: train(task), **functions, **plan, account=self.folder
+            )
             *_, last = [result async for result in training]
         self.assertEqual((last.round, last.updates, last.missing, last.unmeasured), (2, 3, 0, 0))
         self.assertGreater(last.metrics["accuracy"], 0.9)
@@ -233,7 +266,11 @@ class WholeTraining(unittest.IsolatedAsyncioTestCase):
         sites = {
             "has to call task.make_private": (lambda task: Update(task.tensors, 1), {}),
             "needs a value for each": (train, {"evaluate": lambda _: Measurement(9, {"accuracy": 0.5})}),
-            "before round 1.*for all its data": (train, {**options, "epsilon": 8}),
+            "needs booleans or a bound": (
+                train,
+                {"evaluate": lambda _: Measurement(9, {"loss": np.ones(9)})},
+            ),
+            "before round 1.*for all its data": (train, {**options, "epsilon": 8, "account": self.folder}),
         }
         logging.disable(logging.WARNING)
         self.addCleanup(logging.disable, logging.NOTSET)

@@ -8,10 +8,10 @@ import warnings
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack
+from functools import partial
 from typing import Any
 
 import torch
-from opacus.data_loader import wrap_collate_with_empty
 from opacus.grad_sample import GradSampleHooks
 from opacus.optimizers import DPOptimizer
 from opacus.utils.uniform_sampler import UniformWithReplacementSampler
@@ -19,19 +19,29 @@ from opacus.validators import ModuleValidator
 from torch.nn.modules.batchnorm import _BatchNorm
 from torch.utils.data import DataLoader, IterableDataset, RandomSampler, SequentialSampler
 
+from ._loop_check import LoopCheck
 from ._private_task import not_private
 from ._separable_losses import SeparableLosses
 
 # Where the state of PyTorch's generator for processors has the 624 words of its Mersenne Twister.
 _TWISTER = slice(24, 24 + 8 * 624)
+# What the loop gets for an empty sample, since few models take none. Their gradients count as zero. If the
+# loop left out such a step, its schedule would depend on the samples.
+_STAND_INS = (0, 0)
 
 
 class PrivateSteps:
-    """``parameters`` are those of the task, and ``weights`` its tensors as they came."""
+    """``parameters`` are those of the task, and ``weights`` its tensors as they came. With ``only_checks``,
+    the loop gets the batches of a :class:`LoopCheck`, and its steps change nothing."""
 
     def __init__(
-        self, parameters: Mapping[str, Any], weights: Mapping[str, Any], progress: Callable[[float], None]
+        self,
+        parameters: Mapping[str, Any],
+        weights: Mapping[str, Any],
+        progress: Callable[[float], None],
+        only_checks: bool,
     ) -> None:
+        self._only_checks = only_checks
         self._parameters, self._weights, self._progress = parameters, weights, progress
         self._steps, self._taken = int(parameters["exampleSteps"]), 0
         self._trained: list[torch.Tensor] = []
@@ -45,12 +55,9 @@ class PrivateSteps:
         _check(model, optimizer, loader)
         self.examples, rate = len(loader.dataset), float(self._parameters["exampleRate"])
         sampler = _Sampler(num_samples=self.examples, sample_rate=rate, generator=_generator("cpu"))
-        collate = wrap_collate_with_empty(collate_fn=loader.collate_fn, batch_first=batch_first)
-        # An empty batch gets its form from an earlier one.
-        collate([loader.dataset[0]])
-        options = {name: getattr(loader, name) for name in ("num_workers", "pin_memory", "worker_init_fn")}
         hooks = GradSampleHooks(model, loss_reduction=loss_reduction, batch_first=batch_first)
         self._hooks.callback(hooks.cleanup)
+        self._hooks.callback(_forget_activations, hooks, model)
         hooks.forbid_grad_accumulation()
         # PyTorch says this of the hooks of Opacus in every training.
         warnings.filterwarnings("ignore", "Full backward hook is firing when gradients are computed")
@@ -58,7 +65,8 @@ class PrivateSteps:
             if isinstance(layer, _BatchNorm):
                 self._hooks.enter_context(layer.register_forward_pre_hook(_use_stored_statistics))
         if loss_reduction == "mean":
-            self._hooks.enter_context(model.register_forward_pre_hook(self._begin_pass))
+            begin_pass = partial(self._begin_pass, batch_first)
+            self._hooks.enter_context(model.register_forward_pre_hook(begin_pass, with_kwargs=True))
         optimizer.zero_grad(set_to_none=True)
         private = _Optimizer(
             optimizer,
@@ -69,11 +77,21 @@ class PrivateSteps:
             generator=_generator(optimizer.param_groups[0]["params"][0].device),
             secure_mode=True,
         )
+        private.sizes = sampler.sizes
         self._hooks.enter_context(optimizer.register_step_pre_hook(lambda *_: self._before(private, sampler)))
         self._hooks.enter_context(optimizer.register_step_post_hook(lambda *_: self._after(private)))
-        return private, DataLoader(loader.dataset, batch_sampler=sampler, collate_fn=collate, **options)
+        if self._only_checks:
+            private.check = LoopCheck(loader, len(sampler), private.max_grad_norm, self._losses.stop)
+            self._hooks.callback(private.check.close)
+            return private, private.check.loader
+        kept = ("collate_fn", "num_workers", "pin_memory", "worker_init_fn")
+        options = {name: getattr(loader, name) for name in kept}
+        return private, DataLoader(loader.dataset, batch_sampler=sampler, **options)
 
     def check(self, update: Mapping[str, Any]) -> None:
+        if self._only_checks:
+            hint = "take one step for each batch of the loader that make_private returns"
+            raise not_private(f"train has returned before the end of its batches; {hint}")
         if self._taken != self._steps:
             raise not_private(self._wrong_count(str(self._taken)))
         for name, given in update.items():
@@ -87,9 +105,9 @@ class PrivateSteps:
         self._losses.is_on = False
         self._hooks.close()
 
-    def _begin_pass(self, *_: Any) -> None:
+    def _begin_pass(self, batch_first: bool, _: Any, *inputs: Any) -> None:
         if self._taken < self._steps and torch.is_grad_enabled():
-            self._losses.start()
+            self._losses.start(inputs, batch_first)
 
     def _before(self, private: _Optimizer, sampler: _Sampler) -> None:
         self._losses.stop()
@@ -98,7 +116,7 @@ class PrivateSteps:
             raise not_private("a step had no noise; use the optimizer that make_private returns")
         if self._taken == self._steps:
             raise not_private(self._wrong_count("more"))
-        if not sampler.sizes or sampler.sizes.popleft() != seen:
+        if not sampler.sizes or (sampler.sizes.popleft() or len(_STAND_INS)) != seen:
             hint = "take one step for each batch of the loader that make_private returns"
             raise not_private(f"a step had other examples than its sample; {hint}")
         if self._taken == 0 and not all(_is_among(one, self._weights.values()) for one in private.params):
@@ -132,12 +150,23 @@ class _Sampler(UniformWithReplacementSampler):  # type: ignore[misc]
     def __iter__(self) -> Iterator[list[int]]:
         for sample in super().__iter__():
             self.sizes.append(len(sample))
-            yield sample
+            yield sample or list(_STAND_INS)
 
 
 class _Optimizer(DPOptimizer):  # type: ignore[misc]
     examples: int | None = None
     """How many have been clipped since the last step."""
+    sizes: deque[int]
+    """Those of the samples that await their step."""
+    check: LoopCheck | None = None
+
+    def pre_step(self, *words: Any) -> bool:
+        if self.check is None:
+            return bool(super().pre_step(*words))
+        self.check.add(self.grad_samples, is_whole=not self._check_skip_next_step())
+        for one in self.params:
+            one.grad_sample = None
+        return False
 
     def clip_and_accumulate(self) -> None:
         samples = self.grad_samples
@@ -145,9 +174,10 @@ class _Optimizer(DPOptimizer):  # type: ignore[misc]
         # The coordinator could choose weights that overflow for one example, which a NaN would give away.
         sums = [one.sum(tuple(range(1, one.dim()))) if one.dim() > 1 else one for one in samples]
         overflows = ~torch.stack([one.float() for one in sums]).isfinite().all(0)
-        if overflows.any():
+        left_out = overflows | bool(self.sizes and self.sizes[0] == 0)
+        if left_out.any():
             for one in samples:
-                one[overflows] = 0
+                one[left_out] = 0
         super().clip_and_accumulate()
 
 
@@ -174,6 +204,13 @@ def _check(model: Any, optimizer: Any, loader: Any) -> None:
         faults = ModuleValidator.validate(model) or ["BatchNorm without statistics mixes the examples"]
         hint = "freeze that layer, or replace it with opacus.validators.ModuleValidator.fix(model)"
         raise not_private(f"Opacus cannot train this model: {str(faults[0]).split('.')[0]}; {hint}")
+
+
+def _forget_activations(hooks: Any, model: Any) -> None:
+    """Opacus leaves them behind if a pass has failed, and would use them in the next task."""
+    for layer in hooks.iterate_submodules(model):
+        for name in ("activations", "max_batch_len"):
+            vars(layer).pop(name, None)
 
 
 def _use_stored_statistics(layer: Any, _: Any) -> None:

@@ -28,20 +28,26 @@ def require_opacus() -> type[PrivateSteps]:
     return PrivateSteps
 
 
+class LoopChecked(BaseException):
+    """Ends the call of ``train`` that only checks its loop. An ``except Exception`` there lets it pass."""
+
+
 class PrivateTask:
     def __init__(
         self,
         parameters: Mapping[str, Any],
         weights: Callable[[], Mapping[str, Any]],
         progress: Callable[[float], None],
+        only_checks: bool = False,
     ) -> None:
+        self._only_checks = only_checks
         self._parameters, self._weights, self._progress = parameters, weights, progress
         self._steps: PrivateSteps | None = None
 
     def begin(self, *parts: Any) -> tuple[Any, Any]:
         if self._steps is not None:
             raise not_private("the budget covers one call of make_private in a task")
-        self._steps = require_opacus()(self._parameters, self._weights(), self._progress)
+        self._steps = require_opacus()(self._parameters, self._weights(), self._progress, self._only_checks)
         return self._steps.begin(*parts)
 
     def finish(self, update: Mapping[str, Any]) -> int:

@@ -59,7 +59,8 @@ class Task:
         """Returns the optimizer and the loader with which to train a model of PyTorch in this task.
 
         If the training hides each example, they are those of Opacus, with the noise and the batches of the
-        plan. Otherwise they are the given ones, so one function serves both."""
+        plan. Otherwise they are the given ones, so one function serves both. Before its first private step,
+        a worker calls ``train`` once more, to check the loop on a few small batches."""
         if self._private is None:
             return optimizer, loader
         return self._private.begin(model, optimizer, loader, loss_reduction, batch_first)
@@ -115,7 +116,7 @@ class Measurement:
     """Such as ``{"loss": 0.3, "accuracy": 0.9}``. An array with a value for each example stands for its mean,
     and a training that hides each example needs that."""
     bounds: Mapping[str, float] = field(default_factory=dict)
-    """In such a training, the values of a metric are cut off at 0 and at this bound, by default 1."""
+    """In such a training, a metric that is not boolean needs a bound. It is cut off at 0 and there."""
 
 
 Train = Callable[[Task], "Update | Awaitable[Update]"]

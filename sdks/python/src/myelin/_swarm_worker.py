@@ -11,7 +11,7 @@ import logging
 import math
 import time
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -22,7 +22,7 @@ from ._guard import Guard
 from ._guard_process import GuardError
 from ._metrics import bounded_means, means_of
 from ._pieces import SECONDS, printable
-from ._private_task import PrivateTask, hides_each_example, require_opacus
+from ._private_task import LoopChecked, PrivateTask, hides_each_example, require_opacus
 from ._swarm_contact import is_passing
 from ._swarm_tasks import (
     Evaluate,
@@ -87,7 +87,7 @@ class Worker:
         self._compressor = Compressor()
         self._kept: dict[str, _Kept] = {}
         self._computed = 0.0
-        self._has_checked_frozen = False
+        self._has_checked_frozen = self._has_checked_loop = False
 
     @property
     def advanced(self) -> float:
@@ -218,7 +218,15 @@ class Worker:
                 await self._tell(task.id, "busy", detail=name, metrics={"changesFrozen": 1.0})
 
     async def _train_privately(self, task: Task, body: Buffer) -> Update:
-        private = PrivateTask(task.parameters, partial(tensors.unpack, body), task.progress)
+        if not self._has_checked_loop:
+            copies = {name: one.copy() for name, one in task.tensors.items()}
+            with contextlib.suppress(LoopChecked):
+                await self._call_privately(replace(task, tensors=copies), body, only_checks=True)
+            self._has_checked_loop = True
+        return await self._call_privately(task, body, only_checks=False)
+
+    async def _call_privately(self, task: Task, body: Buffer, only_checks: bool) -> Update:
+        private = PrivateTask(task.parameters, partial(tensors.unpack, body), task.progress, only_checks)
         object.__setattr__(task, "_private", private)
         with contextlib.closing(private):
             weights = (await _call(self.train, task)).weights

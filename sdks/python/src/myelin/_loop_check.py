@@ -1,0 +1,115 @@
+"""Runs a training loop on neighbouring batches. The clip bounds what one example adds to a step only if the
+gradients of all others are the same with it and without it."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Callable, Generator, Sequence
+from typing import Any
+
+import torch
+from torch.utils.data import DataLoader
+
+from ._private_task import LoopChecked, not_private
+from ._repeated_draws import RepeatedDraws
+from ._unlike_examples import unlike_examples
+
+# How far rounding may move a gradient, as a share of its norm. A GPU may multiply with 10 bits.
+_TOLERANCE, _TOLERANCE_NARROW = 1e-3, 5e-2
+# Smaller differences, as a share of the clip, are rounding even in a gradient near zero.
+_FLOOR = 1e-5
+
+_Rows = list[torch.Tensor]
+
+
+class LoopCheck:
+    """The batches are copies of one usual example, the same with an unlike one, and copies of that one.
+    None has a single example, which ``squeeze()`` would turn into no batch."""
+
+    def __init__(self, loader: Any, batches_min: int, clip: float, on_step: Callable[[], None]) -> None:
+        usual, others = unlike_examples(loader)
+        self._batches = [[usual] * 3, [usual] * 3, [usual] * 2]
+        self._batches += [batch for one in others for batch in ([usual, usual, one], [one] * 3)]
+        self._clip, self._on_step, self._collate = clip, on_step, loader.collate_fn
+        self._draws, self._rows = RepeatedDraws(), _Rows()
+        self._comparison = self._compare()
+        next(self._comparison)
+        # It is no shorter than the real loader, whose length a loop may count on.
+        repeats = [[usual] * 2] * (batches_min - len(self._batches))
+        dataset = _FixedExamples(loader.dataset, [usual, *others])
+        self.loader = DataLoader(dataset, batch_sampler=self._batches + repeats, collate_fn=self._batch_of)
+
+    def add(self, gradients: Sequence[torch.Tensor], is_whole: bool) -> None:
+        """Takes those of a batch or of a part of it. Raises ``LoopChecked`` after the last batch."""
+        self._on_step()
+        self._draws.restart()
+        device = gradients[0].device
+        self._rows += torch.cat([one.reshape(len(one), -1).to(device).float() for one in gradients], 1)
+        if is_whole:
+            rows, self._rows = self._rows, []
+            try:
+                self._comparison.send(rows)
+            except BaseException:
+                self._draws.stop()
+                raise
+
+    def close(self) -> None:
+        # After an exception, it stays in the thread of the function, and has no effect there.
+        self._draws.is_on = False
+
+    def _batch_of(self, examples: list[Any]) -> Any:
+        self._draws.restart()
+        batch = self._collate(examples)
+        # A loop may fetch its batches ahead.
+        self._draws.restart()
+        return batch
+
+    def _compare(self) -> Generator[None, _Rows]:
+        usual = yield
+        if not self._has_all(usual, (yield)):
+            hint = "draw them with torch, random or numpy.random, or in the dataset"
+            raise not_private(f"the loop cannot be checked, since its random numbers do not repeat; {hint}")
+        fewer = yield
+        # Random numbers, such as the noise of an autoencoder, repeat only in batches of one size.
+        if self._has_all(usual[:1], usual) and not self._has_all(usual, fewer):
+            hint = 'take the mean over the examples, or their sum with loss_reduction="sum"'
+            raise not_private(f"the gradient of an example depends on the size of its batch; {hint}")
+        for _ in self._batches[3::2]:
+            mixed = yield
+            if not self._has_all(usual + (yield), mixed):
+                raise not_private(
+                    "the gradient of an example depends on the others in its batch, so the clip would not "
+                    "hold; take the mean within each example and then over the examples, and mask the "
+                    "padding or pad to a fixed length"
+                )
+        raise LoopChecked
+
+    def _has_all(self, known: _Rows, rows: _Rows) -> bool:
+        """The order does not count, since a loader may sort its batch."""
+        return all(any(self._is_same(row, one) for one in known) for row in rows)
+
+    def _is_same(self, one: torch.Tensor, other: torch.Tensor) -> bool:
+        # A step counts a gradient that is not finite as zero.
+        one, other = (row if row.isfinite().all() else torch.zeros_like(row) for row in (one, other))
+        share = _TOLERANCE_NARROW if self._draws.has_seen_narrow or not one.is_cpu else _TOLERANCE
+        one, other = one.cpu().double(), other.cpu().double()
+        return bool((one - other).norm() <= share * one.norm() + _FLOOR * self._clip)
+
+
+class _FixedExamples:
+    """Reads each example once, since a dataset may change it at random."""
+
+    def __init__(self, dataset: Any, indexes: Sequence[int]) -> None:
+        self._dataset, self._examples = dataset, {index: dataset[index] for index in indexes}
+
+    def __len__(self) -> int:
+        return len(self._dataset)
+
+    def __getitem__(self, index: int) -> Any:
+        return copy.deepcopy(self._examples[index]) if index in self._examples else self._dataset[index]
+
+    def __getitems__(self, indexes: Sequence[int]) -> list[Any]:
+        return [self[index] for index in indexes]
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._dataset, name)
