@@ -2,7 +2,7 @@
 // refuses a task that would tell too much about an example, or whose cost is unknown.
 
 import { KeyedMutex, type Store } from '@myelin/base'
-import { LearningError } from './errors.ts'
+import { demand, LearningError } from './errors.ts'
 import { accountKindsMax } from './limits.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './privacy/ledger.ts'
 import { loadUses, saveUses } from './privacy/worker-uses.ts'
@@ -19,6 +19,16 @@ export class TaskAccount {
   private constructor(ledger: PrivacyLedger, store: Store | undefined) {
     this.#ledger = ledger
     this.#store = store
+  }
+
+  /** Throws `LEARNING_OPTION_INVALID` without a store, since each start would have the whole budget again. */
+  static async ofWorker(budget: PrivacyBudget, store: Store | undefined): Promise<TaskAccount> {
+    demand(
+      store !== undefined,
+      'LEARNING_OPTION_INVALID',
+      'a privacy budget needs an account that outlasts this worker; give it a store',
+    )
+    return await TaskAccount.open(budget, store)
   }
 
   /** Continues the account in the store. Without a store, it begins with the whole budget. */

@@ -25,6 +25,7 @@ import { type Tensor, type TensorType, tensorTypes } from '../src/tensors/safete
 const slow = { tags: ['slow'] }
 const ports = { clock: systemClock, random: systemRandom, logger: silentLogger }
 const small = modelWith({ w: ['F32', [0, 1]] })
+const noisy = { privacy: { epsilon: 2, clip: 1, noise: 3.6 }, noiseRatioMax: 100 }
 
 type Payload = { readonly action?: string; readonly body?: Uint8Array }
 
@@ -253,7 +254,7 @@ test(
 test('a round that was under way at a restart stays paid, at the coordinator', slow, async (t) => {
   const store = memoryStore()
   // This noise lasts for three rounds.
-  const plan = { workers: 1, rounds: 3, privacy: { epsilon: 2, clip: 1, noise: 3.6 } }
+  const plan = { ...noisy, workers: 1, rounds: 3 }
   const before = await begin(t, plan, small, store)
   const train: ModelWorkerOptions['train'] = (task) => {
     if (task.round === 2) before.stop.abort()
@@ -269,7 +270,7 @@ test('a round that was under way at a restart stays paid, at the coordinator', s
 
 test('the account of a worker carries over to its next training', slow, async (t) => {
   const own = { ...adding(1), epsilon: 1.2, store: memoryStore() }
-  const plan = { workers: 1, rounds: 1, privacy: { epsilon: 2, clip: 1, noise: 3.6 } }
+  const plan = { ...noisy, workers: 1, rounds: 1 }
   assert.equal(await (await begin(t, plan)).work(own), '')
   assert.match(await (await begin(t, plan)).work(own), /would exceed the budget of this worker/)
 })
@@ -358,8 +359,9 @@ test('noise leaves no variance negative', slow, async (t) => {
 })
 
 test('a worker that cannot afford a sum among strangers is told about fellows', slow, async (t) => {
-  const privacy = { epsilon: 2, clip: 1, noise: 3.6 }
-  const { work } = await begin(t, { workers: 3, rounds: 1, isPrivate: true, privacy })
-  const ends = await Promise.all([1, 2, 3].map((step) => work({ ...adding(step), epsilon: 1.2 })))
+  const { work } = await begin(t, { ...noisy, workers: 3, rounds: 1, isPrivate: true })
+  const ends = await Promise.all(
+    [1, 2, 3].map((step) => work({ ...adding(step), epsilon: 1.2, store: memoryStore() })),
+  )
   assert.match(ends.join(), /exceed the budget.*name the other workers in "fellows"/)
 })

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { utf8Decode } from '@myelin/base'
-import { systemRandom } from '@myelin/base/system'
+import { memoryStore, systemRandom } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
 import { modelToFile } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
@@ -75,7 +75,13 @@ async function noisy(body: Uint8Array) {
   const notes: string[] = []
   const signer = { publicKey: new Uint8Array(32), sign: () => assert.fail('signed') }
   const onNote = (note: string) => void notes.push(note)
-  const guard = await UpdateGuard.open({ signer, random: systemRandom, epsilon: 8, onNote })
+  const guard = await UpdateGuard.open({
+    signer,
+    random: systemRandom,
+    epsilon: 8,
+    store: memoryStore(),
+    onNote,
+  })
   guard.begin({ kind: 'train', round: 1, parameters: { updateClip: 1, updateNoise: 2 }, body })
   return { guard, notes }
 }

@@ -129,15 +129,15 @@ class Simulation(unittest.IsolatedAsyncioTestCase):
         def sites(tokens):
             return simulate(tokens, train, private=True, epsilon=8, fellows="all", account=account)
 
-        wanted, weights = await outcome(real_sites, private=True, epsilon=8)
-        results, found = await outcome(sites, private=True, epsilon=8)
+        wanted, weights = await outcome(real_sites, private=True, epsilon=8, max_noise=10)
+        results, found = await outcome(sites, private=True, epsilon=8, max_noise=10)
         self.assertEqual([one.epsilon for one in results], [one.epsilon for one in wanted])
         noise, real = (np.std(one["w"] - first_weights()["w"]) for one in (found, weights))
         self.assertGreater(real, 0.1)
         self.assertAlmostEqual(noise / real, 1, delta=0.02)
         self.assertEqual(sorted(one.name for one in account.iterdir()), ["site-0", "site-1", "site-2"])
         with self.assertRaisesRegex(myelin.MyelinError, "budget"):
-            await outcome(sites, private=True, epsilon=8)
+            await outcome(sites, private=True, epsilon=8, max_noise=10)
 
     async def test_a_demand_refuses_a_training_that_hides_less(self):
         with self.assertRaisesRegex(myelin.MyelinError, "insists on secure aggregation"):
@@ -186,7 +186,8 @@ class Simulation(unittest.IsolatedAsyncioTestCase):
             (ValueError, "parallel", (["a"], train), {"parallel": 0}),
             (ValueError, "fellows", (["a"], train), {"fellows": "everyone"}),
             (TypeError, "task and site", (["a"], lambda task: None), {}),
-            (myelin.MyelinError, "epsilon", (["a"], train), {"epsilon": -1}),
+            (myelin.MyelinError, "epsilon", (["a"], train), {"epsilon": -1, "account": self.folder}),
+            (myelin.MyelinError, "needs an account", (["a"], train), {"epsilon": 8}),
         ]
         for kind, text, given, options in mistakes:
             with self.subTest(text), self.assertRaisesRegex(kind, text):

@@ -55,7 +55,7 @@ class Controls(unittest.IsolatedAsyncioTestCase):
         words = [*_runtime.command(), "learn", *words, "--home", str(self.folder / "training")]
         return subprocess.run(words, env=_runtime.environment(), capture_output=True, text=True).stdout
 
-    async def test_a_home_records_every_training_and_enforces_only_as_an_account(self):
+    async def test_a_budget_holds_for_all_trainings_of_a_home(self):
         home = self.folder / "site"
 
         def once(**options):
@@ -64,14 +64,32 @@ class Controls(unittest.IsolatedAsyncioTestCase):
 
         with self.assertNoLogs("myelin", "WARNING"):
             await once()
-        with self.assertLogs("myelin", "WARNING") as logs:
-            await once()
-        self.assertEqual(len(logs.output), 1, "the agent calls no coordinator that has ended")
-        self.assertRegex(logs.output[0], r"8\.00 from earlier tasks.* total to 12\.2")
         before = (home / "privacy-account.json").read_bytes()
-        with self.assertRaisesRegex(myelin.MyelinError, r"before round 1.*12\.2\d of 14 is spent.*site-0"):
-            await once(account=home, epsilon=14)
+        for options in ({}, {"account": home}):
+            with self.assertRaisesRegex(myelin.MyelinError, r"before round 1.*8\.00 of 8 is spent.*site-0"):
+                await once(**options)
         self.assertEqual((home / "privacy-account.json").read_bytes(), before)
+        async with myelin.Agent() as agent:
+            with self.assertRaisesRegex(myelin.MyelinError, "epsilon needs an account"):
+                await work(agent, "token", adding(0), epsilon=8)
+
+    async def test_a_tracker_that_is_down_gets_its_rounds_later(self):
+        class Writer:
+            def __init__(self):
+                self.failures, self.rounds = 2, []
+
+            def add_scalar(self, name, _, step):
+                self.failures -= 1
+                if self.failures >= 0:
+                    raise OSError("503")
+                self.rounds += [step] if name == "updates" else []
+
+            def flush(self):
+                pass
+
+        with self.assertLogs("myelin", "WARNING") as logs:
+            await run(Training(self.first, workers=1, rounds=2, log_to=(writer := Writer())), (adding(1), {}))
+        self.assertEqual((writer.rounds, len(logs.output)), ([0, 1, 2], 1))
 
     async def test_the_figures_of_each_site_reach_results_status_export_and_logs(self):
         class Writer:

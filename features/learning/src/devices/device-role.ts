@@ -78,7 +78,7 @@ export async function joinSession(
 
 function accountOf(epsilon: number, { noise = 0, store }: JoinSessionOptions) {
   demand(noise > 0, 'LEARNING_OPTION_INVALID', 'epsilon needs clip and noise')
-  return TaskAccount.open({ epsilon, delta: 1e-5 }, store)
+  return TaskAccount.ofWorker({ epsilon, delta: 1e-5 }, store)
 }
 
 function workOf(

@@ -65,7 +65,7 @@ export interface SwarmWorkerOptions {
    * strangers, and its `budget` counts on the noise of its fellows. Without them, only its own noise counts.
    */
   readonly fellows?: readonly AgentId[] | undefined
-  /** Keeps what has been spent of the budget. Without it, each start has the whole budget again. */
+  /** Keeps what has been spent. A `budget` needs it. */
   readonly store?: Store | undefined
   /** Changes each update before it is sent, to test what a training withstands. */
   readonly tamper?: ShardTrainerParts['tamper']
@@ -116,7 +116,7 @@ export async function runSwarmWorker(options: SwarmWorkerOptions): Promise<void>
     'LEARNING_DATASET_INVALID',
     `a label is ${digitClasses} or more; use labels below that`,
   )
-  const account = await TaskAccount.open(options.budget, options.store)
+  const account = await TaskAccount.ofWorker(options.budget, options.store)
   await work({ ...options, account, signal: AbortSignal.any([options.signal, account.refused]) })
   account.refused.throwIfAborted()
 }

@@ -147,11 +147,10 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   async load(): Promise<boolean> {
     const { store, logger, plan } = this.#options
     const saved = await loadModel(store, this.#model.tensors, logger)
-    const warning = checkNoise(plan, this.#model.tensors)
-    if (warning !== undefined) this.#warn(warning)
+    this.#rounds = saved?.rounds ?? []
+    if (this.done() === 0) checkNoise(plan, this.#model.tensors)
     this.#check.skip(saved?.members ?? [])
     await this.#model.open(saved?.tensors)
-    this.#rounds = saved?.rounds ?? []
     if (plan.sumBits === 32) this.#steps.lastSum = saved?.lastSum
     this.#workers.roster.restore(saved?.members ?? [])
     this.#workers.isResuming = saved !== undefined

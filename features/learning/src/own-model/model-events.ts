@@ -45,7 +45,7 @@ export interface ModelPlan {
   readonly sample?: number
   /** The learning rate of the coordinator. The default is that of the strategy, or 1. */
   readonly serverRate?: number
-  /** Refuses a plan whose noise is larger than so many times the first weights. Without it, above 1 is a warning. */
+  /** Refuses a plan whose noise is larger than so many times the first weights. The default is 1. */
   readonly noiseRatioMax?: number
   /** Whether the training is refused before round 1 if any worker objects to it. */
   readonly needsAll?: boolean

@@ -8,7 +8,7 @@ import { farewellKind } from '../rounds/farewell.ts'
 import { hidingVersion } from './hiding.ts'
 import { ModelTasks } from './model-tasks.ts'
 import type { ModelWorkerOptions } from './model-worker-options.ts'
-import { type GuardParts, UpdateGuard } from './update-guard.ts'
+import { UpdateGuard } from './update-guard.ts'
 import { planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
 
 const patienceMsDefault = 3_600_000
@@ -40,8 +40,7 @@ const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
  */
 export async function runModelWorker(options: ModelWorkerOptions): Promise<void> {
   checkOptions('runModelWorker', options, modelWorkerRules)
-  const onNote: GuardParts['onNote'] = (note, event = 'update-unusable') =>
-    options.logger.log('warn', event, { note })
+  const onNote = (note: string) => options.logger.log('warn', 'update-unusable', { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
   const over = new AbortController()
   let failure: { readonly error: unknown } | undefined

@@ -9,18 +9,19 @@ import type { ModelPlan } from './model-events.ts'
 import { isStatistic } from './model-statistics.ts'
 import { isFloat, valuesOf } from './tensor-values.ts'
 
-/** Returns a warning if the noise of all rounds is larger than the first weights. Throws beyond `noiseRatioMax`. */
-export function checkNoise(plan: ModelPlan, first: Tensors): string | undefined {
-  const { privacy, isPrivate, rounds, workers, sample = workers, noiseRatioMax } = plan
-  if (privacy === undefined || !hidesWorkers(privacy)) return undefined
+/** Throws `LEARNING_OPTION_INVALID` if the noise of all rounds is larger than `noiseRatioMax` times the first weights. */
+export function checkNoise(plan: ModelPlan, first: Tensors): void {
+  const { privacy, isPrivate, rounds, workers, sample = workers, noiseRatioMax = 1 } = plan
+  if (privacy === undefined || !hidesWorkers(privacy)) return
   const size = typicalSize(trainedPart(first, new Set(plan.frozen)))
   const own = (2 * privacy.clip * privacy.noise) / Math.sqrt(isPrivate ? quorumOf(sample) : 1)
   const noise = own * Math.sqrt(rounds / sample)
-  // Weights that begin at zero have nothing to lose.
-  if (size === 0 || noise <= size * (noiseRatioMax ?? 1)) return undefined
-  const text = `the noise will bury the model: it adds about ${noise.toPrecision(2)} to weights of about ${size.toPrecision(2)}; hide single examples with --per example, freeze weights, lower --clip, or use more workers`
-  demand(noiseRatioMax === undefined, 'LEARNING_OPTION_INVALID', `${text}, or raise --max-noise`)
-  return text
+  demand(
+    // Weights that begin at zero have nothing to lose.
+    size === 0 || noise <= size * noiseRatioMax,
+    'LEARNING_OPTION_INVALID',
+    `the noise will bury the model: it adds about ${noise.toPrecision(2)} to weights of about ${size.toPrecision(2)}; hide single examples with --per example, freeze weights, lower --clip, use more workers, or raise --max-noise`,
+  )
 }
 
 /** The root of the mean square. Statistics of normalisation layers have a scale of their own. */

@@ -60,6 +60,8 @@ import {
 export interface GuardParts extends GuardDemands, AccountParts {
   readonly signer: StatementSigner
   readonly random: Random
+  /** Hears what only the user of this worker may know. */
+  readonly onNote: (note: string) => void
   /** Whether the caller is done with each `Release` before its next call. Their memory is then used again. */
   readonly reusesMemory?: boolean | undefined
 }
@@ -122,7 +124,7 @@ export class UpdateGuard implements Disposable {
   }
 
   /** Answers a task of the kind `plan`. Throws `LEARNING_TASK_INVALID` if the worker takes no part. */
-  plan(parameters: TaskParameters): Promise<PlanAnswer> {
+  plan(parameters: TaskParameters): PlanAnswer {
     return answerPlan(parameters, this.#parts, this.#account)
   }
 

@@ -19,7 +19,7 @@ export interface WorkerDemands {
   readonly epsilon?: number | undefined
   /** The δ of that budget. The default is 1e-5. */
   readonly delta?: number | undefined
-  /** Keeps what has been spent. Without it, each start has the whole budget again. */
+  /** Keeps what has been spent. `epsilon` needs it. */
   readonly store?: Store | undefined
 }
 
@@ -58,11 +58,11 @@ export function acceptedPrivacy(
 }
 
 /** Throws `LEARNING_TASK_INVALID` if the worker takes no part. It spends nothing. */
-export async function answerPlan(
+export function answerPlan(
   parameters: TaskParameters,
   demands: GuardDemands,
   account: GuardAccount,
-): Promise<PlanAnswer> {
+): PlanAnswer {
   const privacy = acceptedPrivacy(parameters, demands)
   const { rounds, measurements, members } = parameters
   if (!(isCount(rounds) && isCount(measurements) && isCount(members)))
@@ -77,7 +77,6 @@ export async function answerPlan(
   const reason = share < 1 ? `${exceeds}; ${fellowsHint}` : exceeds
   if (covered.rounds < rounds && (covered.rounds === 0 || demands.needsWholePlan === true))
     throw refusal(reason)
-  await account.announce(usesOf(privacy, covered, share))
   return covered.rounds < rounds ? { rounds: covered.rounds, reason } : { rounds }
 }
 

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { type ModelPlan, type ModelWorkerOptions, noiseFor } from '@myelin/learning'
 import { TaskAccount } from '../../src/task-account.ts'
@@ -25,16 +24,6 @@ const noisy = (rounds: number, delta = budget.delta) => ({
 })
 const warningsOf = ({ events }: VirtualTraining) =>
   events.flatMap((event) => (event.kind === 'warning' ? [event.text] : []))
-
-function notes(): { logger: Logger; said: string[] } {
-  const said: string[] = []
-  const logger: Logger = {
-    child: () => logger,
-    log: (_level, event, fields) =>
-      void (event === 'privacy-account' && said.push(`${fields?.note}`)),
-  }
-  return { logger, said }
-}
 
 for (const [what, plan] of [
   ['the sum needs', { workers: 3, isPrivate: true }],
@@ -63,7 +52,7 @@ test(
     const scene = new VirtualTraining(t)
     await scene.coordinate({ model, plan: { workers: 2, ...noisy(4) } })
     await scene.work(adding(0))
-    await scene.work({ ...adding(0), epsilon: 6 })
+    await scene.work({ ...adding(0), epsilon: 6, store: memoryStore() })
     const { rounds } = await scene.finish(minuteMs)
     assert.match(warningsOf(scene)[0]!, /will stop early.*covers 2 of 4 rounds.*site-1/)
     assert.deepEqual(
@@ -73,44 +62,35 @@ test(
   },
 )
 
-test(
-  'a store records what a site without a budget spends, and it is warned with the total',
-  slow,
-  async (t) => {
-    const store = memoryStore()
-    const { logger, said } = notes()
-    for (const expected of [0, 1]) {
-      const scene = new VirtualTraining(t)
-      await scene.coordinate({ model, plan: { workers: 1, ...noisy(2) } })
-      await scene.work({ ...adding(0), store, logger })
-      await scene.finish(minuteMs)
-      assert.equal(said.length, expected)
-    }
-    const { spent } = await TaskAccount.open(budget, store)
-    // Two Gaussian mechanisms with ε = 8 each are one with √2 times their μ of 1.666.
-    assert.ok(Math.abs(spent - 12.26) < 0.05, `${spent}`)
-    assert.match(said[0]!, /ε = 8\.00 from earlier tasks.* total to 12\.2/)
-  },
-)
+test('a budget counts what its store has spent without one', slow, async (t) => {
+  const store = memoryStore()
+  for (const _ of [1, 2]) {
+    const scene = new VirtualTraining(t)
+    await scene.coordinate({ model, plan: { workers: 1, ...noisy(2) } })
+    await scene.work({ ...adding(0), store })
+    await scene.finish(minuteMs)
+  }
+  const { spent } = await TaskAccount.open(budget, store)
+  // Two Gaussian mechanisms with ε = 8 each are one with √2 times their μ of 1.666.
+  assert.ok(Math.abs(spent - 12.26) < 0.05, `${spent}`)
+})
 
-test('a site with a budget and no store is warned that it keeps no account', slow, async (t) => {
+test('a site with a budget and no store is refused', slow, async (t) => {
   const scene = new VirtualTraining(t)
-  const { logger, said } = notes()
-  await scene.coordinate({ model, plan: { workers: 1, ...noisy(2) } })
-  await scene.work({ ...adding(0), epsilon: 8, logger })
-  await scene.finish(minuteMs)
-  assert.match(said.join('\n'), /^this worker keeps no privacy account[^\n]*$/)
+  await scene.coordinate({ model, plan: { workers: 1, ...noisy(1) } })
+  const { ended } = await scene.work({ ...adding(0), epsilon: 8 })
+  assert.match(await ended, /needs an account.*give it a store/)
 })
 
 test('a site counts with its own δ', slow, async (t) => {
   const scene = new VirtualTraining(t)
   await scene.coordinate({ model, plan: { workers: 1, ...noisy(1, 1e-3) } })
-  await scene.work({ ...adding(0), epsilon: 8, delta: 1e-3 })
+  await scene.work({ ...adding(0), epsilon: 8, delta: 1e-3, store: memoryStore() })
   const [, last] = (await scene.finish(minuteMs)).rounds
   assert.ok(Math.abs(last!.epsilon! - 8) < 0.01)
   const stricter = new VirtualTraining(t)
   await stricter.coordinate({ model, plan: { workers: 1, ...noisy(1, 1e-3) } })
-  await stricter.work({ ...adding(0), epsilon: 8 })
+  await stricter.work({ ...adding(0), epsilon: 8, store: memoryStore() })
   await assert.rejects(stricter.finish(minuteMs), /covers 0 of 1 rounds/)
 })
 
@@ -122,21 +102,20 @@ for (const isPrivate of [false, true])
       const first = modelOfShapes({ body: [20_000], head: [20_000] }, () => 0.05)
       const plan: ModelPlan = { workers: 3, isPrivate, frozen: ['body'], ...noisy(2) }
       const scene = new VirtualTraining(t)
-      await scene.coordinate({ model: first, plan })
+      await scene.coordinate({ model: first, plan: { ...plan, noiseRatioMax: 100 } })
       for (const _ of [1, 2, 3]) await scene.work({ train: (task) => ({ ...task, examples: 1 }) })
       const { model: last, rounds } = await scene.finish(minuteMs)
       const [body, head] = [last.weights.subarray(0, 20_000), last.weights.subarray(20_000)]
       assert.deepEqual(body, first.weights.subarray(0, 20_000))
       const noise = Math.sqrt(head.reduce((sum, one) => sum + (one - 0.05) ** 2, 0) / head.length)
-      const foretold = Number(
-        /adds about (\S+) to weights of about 0.050/.exec(warningsOf(scene)[0]!)![1],
-      )
-      assert.ok(Math.abs(noise / foretold - 1) < 0.08, `${noise} and ${foretold}`)
       // Each site gets the head, and sends it with 4 bytes for each weight, or 16 with a mask.
       assert.ok(rounds[2]!.bytes < 1.2 * 3 * 20_000 * (isPrivate ? 20 : 8), `${rounds[2]!.bytes}`)
       const strict = new VirtualTraining(t)
-      await strict.coordinate({ model: first, plan: { ...plan, noiseRatioMax: 1 } })
-      await assert.rejects(strict.finish(minuteMs), /the noise will bury the model/)
+      await strict.coordinate({ model: first, plan })
+      const refusal = await strict.finish(minuteMs).then(() => 'it has trained', String)
+      const [, foretold] =
+        /bury the model: it adds about (\S+) to weights of about 0.050/.exec(refusal) ?? []
+      assert.ok(Math.abs(noise / Number(foretold) - 1) < 0.08, `${noise} and ${refusal}`)
     },
   )
 
@@ -322,19 +301,14 @@ test('a sum has 64 bits in a round with a site that the one before lacked', slow
   assert.deepEqual([last.weights[0], rounds[2]?.updates], [2, 4])
 })
 
-test(
-  'a budget for all data of a site says that its account has single examples',
-  slow,
-  async (t) => {
-    const [store, { logger, said }] = [memoryStore(), notes()]
-    await (await TaskAccount.open(budget, store)).spend({ rate: 0.01, steps: 10, noise: 2 })
-    const scene = new VirtualTraining(t)
-    await scene.coordinate({ model, plan: { workers: 1, ...noisy(1) } })
-    await scene.work({ ...adding(0), epsilon: 20, store, logger })
-    await scene.finish(minuteMs)
-    assert.match(said.join(), /holds for each example, and not for all its data/)
-  },
-)
+test('a budget for all data is refused if its account has single examples', slow, async (t) => {
+  const store = memoryStore()
+  await (await TaskAccount.open(budget, store)).spend({ rate: 0.01, steps: 10, noise: 2 })
+  const scene = new VirtualTraining(t)
+  await scene.coordinate({ model, plan: { workers: 1, ...noisy(1) } })
+  const { ended } = await scene.work({ ...adding(0), epsilon: 20, store })
+  assert.match(await ended, /no budget holds for all its data/)
+})
 
 for (const who of ['a site', 'the coordinator'])
   test(`a masked round costs nothing more if ${who} restarts before its sum`, slow, async (t) => {

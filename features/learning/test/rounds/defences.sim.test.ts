@@ -114,6 +114,8 @@ test('a device leaves when its budget is spent, and gets none back by a restart'
     }
     const options = { ...phone!.ports, ...budget, sessionId, coordinator: chief.agent.id, train }
     await assert.rejects(joinSession(phone!.agent, { ...options, noise: 0 }), /epsilon needs/)
+    const { store: _store, ...storeless } = options
+    await assert.rejects(joinSession(phone!.agent, storeless), /give it a store/)
     for (const _ of ['start', 'restart'])
       await assert.rejects(joinSession(phone!.agent, options), /exceed the budget/)
     assert.deepEqual(rounds, [1, 2])

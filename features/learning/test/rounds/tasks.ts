@@ -1,6 +1,7 @@
 // Each task of the engine behind one interface, as small as it can be and still learn.
 
 import type { Store } from '@myelin/base'
+import { memoryStore } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import * as learning from '@myelin/learning'
 import {
@@ -107,6 +108,7 @@ export function devices(
       joinSession(agent, {
         ...ports,
         ...hiding,
+        ...(hiding.epsilon !== undefined && { store: memoryStore() }),
         sessionId,
         coordinator,
         train: (weights) => step(weights, isLiar),

@@ -30,12 +30,15 @@ class Guard:
         per: str = "site",
         delta: float | None = None,
         whole_plan: bool = False,
-        record: str | os.PathLike[str] | None = None,
+        home: str | os.PathLike[str] | None = None,
         connect: Callable[[Sequence[str]], GuardLink] = GuardProcess,
     ) -> None:
-        """Without an ``account``, the folder ``record`` gets what is spent, and limits nothing."""
+        """Without an ``account``, the account of a budget lies in ``home``."""
         if epsilon is None and (per != "site" or delta is not None):
             raise MyelinError("CLI_USAGE", "per and delta describe a budget, so they need epsilon", "usage")
+        if epsilon is not None and account is None and home is None:
+            mend = "name a folder as account, or give the agent a home"
+            raise MyelinError("CLI_USAGE", f"epsilon needs an account of what is spent; {mend}", "usage")
         self._connect = connect
         self._words = ["--private"] if private else []
         self._words += [] if epsilon is None else [f"--epsilon={epsilon}"]
@@ -46,7 +49,7 @@ class Guard:
         self._words += [] if per == "site" else [f"--per={per}"]
         self._words += [] if delta is None else [f"--delta={delta}"]
         self._words += ["--whole-plan"] if whole_plan else []
-        self._words += [] if record is None or account is not None else [f"--record={record}"]
+        self._words += [] if epsilon is None or account is not None else [f"--account={home}"]
         self._process: GuardLink | None = None
         self._keeps_weights = False
         self._weights_name: object = None

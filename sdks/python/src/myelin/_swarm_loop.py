@@ -61,13 +61,8 @@ async def _has_joined(agent: Agent) -> bool:
 
 async def _join_for_one_training(agent: Agent, token: str) -> Any:
     """The worker calls its coordinator itself, so its agent need not go on calling one that has ended."""
-    try:
-        if _life_of(agent) is not None:
-            return await agent.call("join", token=token, roles=["coordinator"], isTemporary=True)
-    except MyelinError as error:
-        # A running agent of an earlier version does not know that.
-        if "isTemporary" not in error.message:
-            raise
+    if _life_of(agent) is not None:
+        return await agent.call("join", token=token, roles=["coordinator"], isTemporary=True)
     return await agent.join(token, roles=["coordinator"])
 
 

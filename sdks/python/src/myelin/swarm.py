@@ -57,10 +57,10 @@ async def work(
     The updates of a model of your own are masked and noised as the training asks. To rely less on the
     coordinator, demand secure aggregation with ``private``, a budget for all data of this worker with
     ``epsilon`` and ``delta``, and sums among workers that you trust with ``fellows``. With ``per="example"``,
-    that budget is for each example. The folder ``account`` keeps what was spent of it, and the id by which
-    others name this worker as their fellow, which is logged. Without one, each call has the whole budget,
-    and the agent's home records the total."""
-    guard = Guard(private, epsilon, fellows, account, per=per, delta=delta, record=home_of(agent))
+    that budget is for each example. The agent's home keeps what all trainings have spent of it. A folder
+    ``account`` does that in its place, and keeps the id by which others name this worker as their fellow,
+    which is logged."""
+    guard = Guard(private, epsilon, fellows, account, per=per, delta=delta, home=home_of(agent))
     try:
         await guard.prepare()
         coordinator = await join(agent, token, patience)

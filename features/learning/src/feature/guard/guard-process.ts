@@ -23,7 +23,7 @@ export interface GuardOptions
   extends Pick<WorkerOptions, 'home' | 'private' | 'epsilon' | 'fellow'> {
   readonly per: string | undefined
   readonly delta: string | undefined
-  readonly record: string | undefined
+  readonly account: string | undefined
   readonly 'whole-plan': boolean
 }
 
@@ -42,7 +42,7 @@ export interface GuardHost extends Pick<TrainingHost, 'stderrLogger'> {
 }
 
 export async function serveGuardOn(link: GuardLink, options: GuardOptions, host: GuardHost) {
-  const { home, record } = options
+  const { home, account = home } = options
   await answerGuardCalls(link, async (resources) => {
     const fellows = options.fellow.length === 0 ? undefined : options.fellow.map(fellowOf)
     const epsilon = positiveNumber('epsilon', options.epsilon)
@@ -59,9 +59,8 @@ export async function serveGuardOn(link: GuardLink, options: GuardOptions, host:
       // The program reads each answer to its end before it calls again.
       reusesMemory: true,
       signer,
-      store: home === undefined ? undefined : fileStore(home),
-      home: record === undefined ? undefined : fileStore(record),
-      lock: accountLock(home ?? record),
+      store: account === undefined ? undefined : fileStore(account),
+      lock: accountLock(account),
     }
   })
 }

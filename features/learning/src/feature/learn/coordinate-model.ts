@@ -119,8 +119,7 @@ async function readFirst(options: ModelTrainingOptions, note: ModelTrainingParts
   const plan = await withStatedTies({ ...options.steered.plan, frozen }, path, file)
   checkPlan(plan, tensors.value, systemRandom)
   // A refusal has to come before anything is stored, or any owner is asked.
-  if (plan.noiseRatioMax !== undefined)
-    (await import('../../own-model/noise-check.ts')).checkNoise(plan, tensors.value)
+  if (!isStored) (await import('../../own-model/noise-check.ts')).checkNoise(plan, tensors.value)
   return {
     plan,
     model: new GlobalModel(tensors.value, plan),

@@ -68,7 +68,7 @@ export const modelOptions = {
     kind: 'text',
     value: 'X',
     describes:
-      'For your own model: refuse a plan whose noise is over X times the size of the first weights (default: warn above 1).',
+      'For your own model: refuse a plan whose noise is over X times the size of the first weights (default 1).',
   },
 } as const satisfies OptionSpecs
 

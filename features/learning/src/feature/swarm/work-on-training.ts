@@ -51,7 +51,7 @@ export const workerOptions = {
     kind: 'text',
     value: 'E',
     describes:
-      'Leave at the first task with which more could be learned about one example of this worker. With --home, earlier runs count, too.',
+      'Leave at the first task with which more could be learned about one example of this worker. It needs --home, since earlier runs count, too.',
   },
   fellow: {
     kind: 'text',
@@ -149,6 +149,8 @@ export async function asWorker<Outcome>(
 ): Promise<Outcome> {
   const token = (options.token === '-' ? await readAll(process.stdin) : options.token)?.trim()
   const epsilon = positiveNumber('epsilon', options.epsilon)
+  if (epsilon !== undefined && options.home === undefined)
+    throw usageError('--epsilon needs --home, the folder that keeps the account of this budget')
   const isToFind = options.discovery !== undefined
   const isBack = !isToFind && !token && options.home !== undefined
   if (!isToFind && !isBack && !token) throw usageError(`the join token is missing; ${tokenMend}`)

@@ -83,7 +83,7 @@ export async function runTableWorker(options: TableWorkerOptions): Promise<SiteO
   const account =
     epsilon === undefined
       ? undefined
-      : await TaskAccount.open({ epsilon, delta: noiseDelta }, store)
+      : await TaskAccount.ofWorker({ epsilon, delta: noiseDelta }, store)
   using worker = new TableWorker(options, account && new PassAccount(account))
   return await worker.run()
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
@@ -86,7 +86,7 @@ test('a site that is private, or names fellows, leaves at a question without mas
 test('a site with a budget does no work without noise that its coordinator could watch', {
   tags: ['slow'],
 }, async (t) => {
-  const { ask, heard, working } = await siteWith(t, { epsilon: 1 })
+  const { ask, heard, working } = await siteWith(t, { epsilon: 1, store: memoryStore() })
   const { body } = await ask(
     actions.measure,
     setupOf(['x', 'y'], { hasBudget: true, layout }),

@@ -27,10 +27,10 @@ export const learnGuard = define({
       describes: 'What the budget protects: all data of the site (default), or each example.',
     },
     'whole-plan': { kind: 'flag', describes: 'Refuse a plan that the budget covers only in part.' },
-    record: {
+    account: {
       kind: 'text',
       value: 'DIR',
-      describes: 'Without --home, record in this folder what is spent, and warn with the total.',
+      describes: 'Folder for the privacy account (default: --home).',
     },
     site: { kind: 'flag', describes: 'Sign through the running agent of --home, a standing site.' },
     fellow,

@@ -154,7 +154,7 @@ export const learnStart = define({
   },
 })
 
-/** The sites are the workers. Their budgets last, so a plan must not spend them on weights that are mostly noise. */
+/** The sites are the workers. */
 function withSites(
   given: TrainingRecord['options'],
   { here, tokens }: { readonly here: string | undefined; readonly tokens: string | undefined },
@@ -164,9 +164,7 @@ function withSites(
     throw usageError('--sites needs --model with a .safetensors file')
   if ((given.agents ?? here ?? tokens) !== undefined)
     throw usageError('--sites names the workers; leave out --agents, --here and --tokens')
-  const noise = given.epsilon !== undefined &&
-    given.per !== 'example' && { 'max-noise': given['max-noise'] ?? '1' }
-  return { ...given, ...noise, agents: `${sites}` }
+  return { ...given, agents: `${sites}` }
 }
 
 /** A training on tables that has stopped in its survey has nothing to go on with, so other options may mend it. */
@@ -203,9 +201,12 @@ function continued(
       'CLI_HOME',
       `the training in ${folder} is running as process ${before.processId}; stop that, or see "myelin learn status --home ${folder}"`,
     )
-  if (Object.keys(given).length > Number(isLonger) && !isDeepStrictEqual(given, options)) {
+  // The bound on the noise only decides whether a training begins.
+  const { 'max-noise': bound } = options
+  const same = bound === undefined ? given : { 'max-noise': bound, ...given }
+  if (Object.keys(given).length > Number(isLonger) && !isDeepStrictEqual(same, options)) {
     const mend = 'give the same or none to go on with it, or name another folder with --home'
-    const which = differences(options, given).join(', ')
+    const which = differences(options, same).join(', ')
     throw usageError(`the training in ${folder} has other options (${which}); ${mend}`)
   }
   return options
