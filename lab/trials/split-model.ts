@@ -39,7 +39,13 @@ run(
   'tests.test_stages_loops',
   'tests.test_stages_training',
 )
-run('-m', 'unittest', 'tests.test_split_generation', 'tests.test_split_training')
+run(
+  '-m',
+  'unittest',
+  'tests.test_split_folders',
+  'tests.test_split_generation',
+  'tests.test_split_training',
+)
 for (const page of ['language-models', 'split-models']) checkSamples(page, folder.path, run)
 const said = run(join(root, 'examples/split-model/split.py'))
 console.log(said)

@@ -305,7 +305,7 @@ class Generation(SplitCase):
         whole, _ = self.both()
         with Agent(name="erin") as erin:
             for server, role in zip(self.servers, ("member", "reader", "member"), strict=True):
-                erin.join(server.invite(roles=[role]), roles=["model-trainer"])
+                erin.join(server.invite(roles=[role]), roles=["model-server"])
             split = load_model(erin, self.model, wait=0)
             assert_close(generated(split), generated(whole))
             with self.assertRaisesRegex(MyelinError, "^FABRIC_INCAPABLE: .* at carol"):

@@ -60,10 +60,16 @@ export const defaultPolicy: Policy = {
   publisher: { ...peerWith({ receives: ['topic-read'] }), publishes: true },
   /** A peer that reads the jobs of others, and answers their questions. */
   approver: peerWith({ sends: ['myelin-job-approve'] }),
-  /** A peer that asks a model, or serves one. */
+  /** A peer that asks a model. */
   'model-user': { ...peer, capabilities: ['forward-propagation'] },
   /** A peer that also changes the weights of a model. */
   'model-trainer': { ...peer, capabilities: everyCapability },
+  /** Serves layers of a language model to this agent, and so sees its text. It may ask no model. */
+  'model-server': {
+    ...peer,
+    sends: ['echo', 'heartbeat', 'ping', 'pong', 'mesh-observe', 'mesh-punch', 'mesh-services'],
+    capabilities: everyCapability,
+  },
   /** Only observes. */
   observer: {
     sends: ['ping', 'pong', 'echo', 'mesh-*'],

@@ -23,6 +23,8 @@ export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>,
   },
   services: async (options, { agent, signal }) => {
     const services = await agent.network.services({ ...options, signal })
-    return new PeerNames(agent).within(services)
+    const roles = new Map(agent.peers().map((peer) => [peer.agent, peer.roles]))
+    const agents = services.agents.map((one) => ({ ...one, roles: roles.get(one.agent) ?? [] }))
+    return new PeerNames(agent).within({ ...services, agents })
   },
 }

@@ -103,7 +103,7 @@ export const sharedMethods = {
     result: record({ agent: agentId, roundTripMs: finite }),
   },
   services: {
-    describes: 'Asks which agents serve which topics and message types.',
+    describes: 'Asks which agents serve which topics and message types. Each has its `roles` here.',
     caller: 'any',
     params: {
       type: someText,

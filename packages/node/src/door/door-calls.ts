@@ -41,7 +41,7 @@ const hasAddresses: ReadonlySet<ControlMethod> = new Set(['peers', 'ping', 'expl
 /** The roles that a program at a shared agent may give an issuer. */
 const sharedRoles: readonly unknown[] = [
   ...['peer', 'subscriber', 'publisher', 'approver', 'model-user', 'model-trainer'],
-  ...['observer', 'worker', 'dispatcher', 'coordinator', 'member'],
+  ...['model-server', 'observer', 'worker', 'dispatcher', 'coordinator', 'member'],
 ]
 
 /** Throws if the program may not make the call, or its parameters cannot be read. */

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 from collections.abc import AsyncGenerator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -36,6 +36,8 @@ class Service:
     """Empty if it could be mistaken for the name of another agent."""
     types: tuple[str, ...]
     topics: tuple[str, ...]
+    roles: tuple[str, ...] = field(default=(), compare=False)
+    """Those that it has at this agent."""
 
 
 @dataclass(frozen=True)
@@ -192,7 +194,9 @@ class Mesh:
         type = type and payloads.type_name(type)
         found = await self._agent.call("services", type=type, topic=topic, timeoutMs=_ms(timeout))
         agents = (
-            Service(one["agent"], one["name"], tuple(one["types"]), tuple(one["topics"]))
+            Service(
+                one["agent"], one["name"], *(tuple(one.get(key, ())) for key in ("types", "topics", "roles"))
+            )
             for one in found["agents"]
         )
         return Services(tuple(agents), {one["agent"]: one["reason"] for one in found["unanswered"]})

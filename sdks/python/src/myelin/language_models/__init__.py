@@ -135,6 +135,7 @@ def serve_layers(
         facts = {"version": wire.VERSION, "model": checkpoint.name, "origin": checkpoint.origin}
         facts |= {"first": served[0], "last": served[-1], "layerCount": checkpoint.layer_count, "dtype": kind}
         facts |= {"device": str(loaded.device), "weights": loaded.digest, "digests": loaded.digests}
+        facts |= {"files": checkpoint.file_hashes(served)} if checkpoint.origin else {}
         server = LayerServer(loaded, facts, None if owners is None else frozenset(owners), memory_bytes_max)
         return f"layers-{checkpoint.config_digest}-{served[0]}-{served[-1]}", server
 
@@ -180,7 +181,8 @@ def load_model(
     :param model: its name on Hugging Face, or a folder. Only stages with these weights are used.
     :param dtype: use only stages that compute in this type.
     :param revision: a branch, tag or commit on Hugging Face.
-    :param agents: the ids or names of the agents whose stages it may use. By default, all that it trusts.
+    :param agents: the ids or names of the agents whose stages it may use. By default, those with the role
+        ``member`` or ``model-server``, since a stage can work out the text.
     :param wait: how many seconds to wait for missing layers, now and after the loss of a stage.
     :param timeout: after how many seconds of silence a stage counts as lost. A step may take longer.
     """
@@ -201,6 +203,10 @@ def load_model(
         built = empty_model(checkpoint, checkpoint.dtype_name(directory.dtype))
     load_ends(built, checkpoint)
     Runner(built, checkpoint, directory, timeout)
+    if checkpoint.adapter is not None:
+        built.load_adapter(
+            checkpoint.adapter.source, adapter_kwargs={"revision": checkpoint.adapter.revision}
+        )
     return built
 
 

@@ -1,22 +1,33 @@
-"""The files of a model, in a folder or on Hugging Face. It reads single tensors, and downloads only the
-files that hold them."""
+"""A saved model, as ``from_pretrained`` finds it. It reads single tensors, and downloads only the files
+that hold them."""
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
 import re
+from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
+from pickle import UnpicklingError
 from typing import Any
 
 import torch
 from safetensors import SafetensorError, safe_open
-from transformers import AutoConfig
+from transformers import AutoConfig, modeling_utils, utils
 
-_SINGLE, _INDEX = "model.safetensors", "model.safetensors.index.json"
+from ._model_files import ModelFiles
+
+# Transformers takes the first that exists.
+_WEIGHT_FILES = (
+    utils.SAFE_WEIGHTS_NAME,
+    utils.SAFE_WEIGHTS_INDEX_NAME,
+    utils.WEIGHTS_NAME,
+    utils.WEIGHTS_INDEX_NAME,
+)
 # They do not change what a layer computes.
 _UNRELATED = re.compile(
     r"_.*|.*_token_id|transformers.*|architectures|dtype|use_cache|vocab_size|output_.*|return_dict"
@@ -40,34 +51,28 @@ _FAMILIES = {"llama": _LLAMA, "qwen2": _LLAMA, "qwen3": _LLAMA, "gpt2": Family("
 
 class Checkpoint:
     def __init__(self, model: str | os.PathLike[str], revision: str | None = None) -> None:
-        path = Path(model).expanduser()
-        self._folder = path.resolve() if path.is_dir() else None
-        if self._folder is None and not (
-            isinstance(model, str) and re.fullmatch(r"\w[\w.-]*(/[\w.-]+)?", model)
-        ):
-            raise FileNotFoundError(f"there is no folder {os.fspath(model)!r}")
-        if self._folder is not None and revision is not None:
-            raise ValueError("a folder has no revision; leave that out")
-        self.source = str(self._folder or model)
-        self.name = self._folder.name if self._folder else self.source
-        self.revision = revision
-        config_file = self._file("config.json")
-        if self._folder is None:
-            # The branch may move on, and all files have to be of one commit.
-            self.revision = config_file.parent.name
-        self.origin = None if self._folder else f"{self.source}@{self.revision}"
+        self.files = files = ModelFiles(model, revision)
+        self.adapter: ModelFiles | None = None
+        """The files of an adapter of PEFT. The stages serve the model without it."""
+        if (adapter_file := files.find(utils.ADAPTER_CONFIG_NAME)) is not None:
+            self.adapter = files
+            if files.origin is not None or files.find(utils.CONFIG_NAME) is None:
+                self.files = files = ModelFiles(_json_of(adapter_file)["base_model_name_or_path"])
+        config_file = files.get(utils.CONFIG_NAME)
+        self.name, self.origin = files.name, files.origin
         self.family = _family_of(self.name, _json_of(config_file))
         self.config = AutoConfig.from_pretrained(config_file.parent)
-        self.config.name_or_path = self.source
+        self.config.name_or_path = files.source
         self.layer_count: int = self.config.num_hidden_layers
         kept = {key: value for key, value in self.config.to_dict().items() if not _UNRELATED.fullmatch(key)}
         self.config_digest = hashlib.sha256(json.dumps(kept, sort_keys=True).encode()).hexdigest()[:8]
         self._digests: dict[str, str] = {}
+        self._pickle: tuple[str, dict[str, torch.Tensor]] = "", {}
 
     def dtype_name(self, dtype: str | torch.dtype | None) -> str:
         """By default it is the type in which the model was saved, as in Transformers."""
-        chosen = self.config.dtype if dtype in (None, "auto") else dtype
-        name = str(chosen or "float32").removeprefix("torch.")
+        chosen = (self.config.dtype or self._stored_dtype) if dtype in (None, "auto") else dtype
+        name = str(chosen).removeprefix("torch.")
         if name not in DTYPES:
             raise ValueError(f"dtype must be float32, bfloat16 or float16, not {name!r}")
         return name
@@ -80,9 +85,8 @@ class Checkpoint:
         if name not in self._locations:
             raise OSError(f"the files of {self.name} lack the tensor {name}")
         file, key = self._locations[name]
-        # The mapping of the file ends with the tensor, so its pages do not add up.
-        with self._open(file) as opened, torch.inference_mode(False):
-            stored = opened.get_tensor(key)
+        with torch.inference_mode(False):
+            stored = self._tensor(file, key)
             if self._digests.setdefault(name, digest := digest_of(stored)) != digest:
                 raise OSError(f"the files of {self.name} have changed since it was loaded; load it again")
             return stored if dtype is None else stored.to(dtype, copy=True)
@@ -95,45 +99,62 @@ class Checkpoint:
                 self.read(name)
         return hashlib.sha256("".join(self._digests[name] for name in names).encode()).hexdigest()[:32]
 
-    def optional_file(self, name: str) -> Path | None:
-        try:
-            return self._file(name)
-        except FileNotFoundError:
-            return None
+    def file_hashes(self, layers: range) -> list[str | None]:
+        """Those of the files on Hugging Face that hold these layers. It downloads none of the weights."""
+        prefixes = tuple(f"{self.family.layers}.{at}." for at in layers)
+        weights, index = self._weights
+        files = (
+            {file for name, (file, _) in self._locations.items() if name.startswith(prefixes)}
+            if index
+            else {weights}
+        )
+        return [self.files.hash_of(file) for file in sorted(files)]
+
+    @cached_property
+    def _weights(self) -> tuple[str, dict[str, Any]]:
+        """The name of the file with the weights or of their index, and the content of an index."""
+        named = getattr(self.config, "transformers_weights", None)
+        for name in _WEIGHT_FILES if named is None else [named]:
+            if (file := self.files.find(name)) is not None:
+                return name, _json_of(file) if name.endswith(".json") else {}
+        raise self.files.absence(named or utils.SAFE_WEIGHTS_NAME)
+
+    @cached_property
+    def _stored_dtype(self) -> Any:
+        weights, index = self._weights
+        if (stated := index.get("metadata", {}).get("dtype")) is not None:
+            return stated
+        first = min(index["weight_map"].values()) if index else weights
+        return modeling_utils.get_state_dict_dtype(self._shapes(first))
 
     @cached_property
     def _locations(self) -> dict[str, tuple[str, str]]:
         """The file and the key of each tensor. Some checkpoints have the prefix of the base model."""
-        if (index := self.optional_file(_INDEX)) is not None:
-            files = _json_of(index)["weight_map"]
-        else:
-            with self._open(_SINGLE) as opened:
-                files = dict.fromkeys(opened.keys(), _SINGLE)
+        weights, index = self._weights
+        files = index["weight_map"] if index else dict.fromkeys(self._shapes(weights), weights)
         return {key.removeprefix(f"{self.family.base}."): (file, key) for key, file in files.items()}
 
-    def _open(self, file: str) -> Any:
+    def _shapes(self, file: str) -> Any:
+        with self._reading(file) as path:
+            return modeling_utils.load_state_dict(path, "meta")
+
+    def _tensor(self, file: str, key: str) -> torch.Tensor:
+        with self._reading(file) as path:
+            if file.endswith(".safetensors"):
+                # The mapping of the file ends with the tensor, so its pages do not add up.
+                with safe_open(path, "pt") as opened:
+                    return opened.get_tensor(key)
+            if (pickle := self._pickle)[0] != file:
+                pickle = self._pickle = file, modeling_utils.load_state_dict(path)
+            return pickle[1][key]
+
+    @contextlib.contextmanager
+    def _reading(self, file: str) -> Iterator[str]:
+        path = str(self.files.get(file))
         try:
-            return safe_open(self._file(file), "pt")
-        except SafetensorError as error:
+            yield path
+        except (SafetensorError, RuntimeError, UnpicklingError, EOFError, KeyError) as error:
             raise OSError(f"the file {file} of {self.name} is damaged: {error}") from None
-
-    def _file(self, name: str) -> Path:
-        absent = FileNotFoundError(f"{self.source} has no file {name}")
-        if self._folder is not None:
-            if not (self._folder / name).is_file():
-                raise absent
-            return self._folder / name
-        from huggingface_hub import errors, hf_hub_download
-
-        try:
-            return Path(hf_hub_download(self.source, name, revision=self.revision))
-        except errors.EntryNotFoundError as error:
-            if isinstance(error, errors.LocalEntryNotFoundError):
-                raise FileNotFoundError(f"{name} of {self.source} cannot be downloaded: {error}") from error
-            raise absent from error
-        except errors.HfHubHTTPError as error:
-            text = f"{self.source} is no folder, and Hugging Face does not give it to you: {error}"
-            raise OSError(text) from error
 
 
 def digest_of(tensor: torch.Tensor) -> str:

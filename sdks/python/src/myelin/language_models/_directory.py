@@ -21,6 +21,7 @@ from ._route import Found, Hop, choose, discover, missing, text_of
 Result = TypeVar("Result")
 
 _PAUSE_SECONDS = 0.5
+_ROLES_HINT = "the agents of the stages need the role model-server here, and have to give you model-user"
 
 
 class Directory:
@@ -90,9 +91,8 @@ class Directory:
                 return self.route_without(avoided) or route
             if time.monotonic() >= until:
                 lacking = text_of(missing(hops, checkpoint.layer_count))
-                raise StageLost(
-                    "; ".join([f"no stage serves {lacking} of {checkpoint.name}", *found.left_out])
-                )
+                reasons = found.left_out or ([] if hops else [_ROLES_HINT])
+                raise StageLost("; ".join([f"no stage serves {lacking} of {checkpoint.name}", *reasons]))
             time.sleep(_PAUSE_SECONDS)
 
     def _usable(self, found: Found) -> tuple[str, list[Hop]]:
@@ -121,7 +121,10 @@ class Directory:
             return "layers that the model lacks"
         if origin is not None and checkpoint.origin is not None:
             # Comparing the tensors would download the whole model.
-            return None if origin == checkpoint.origin else f"{str(origin)[:200]}, not {checkpoint.origin}"
+            is_same = origin == checkpoint.origin or hop._facts.get("files") == checkpoint.file_hashes(
+                hop.layers
+            )
+            return None if is_same else f"the weights of {str(origin)[:200]}, not of {checkpoint.origin}"
         own = [checkpoint.layer_digest(at, self._parameters) for at in hop.layers]
         other = [
             at for at, *two in zip(hop.layers, own, hop._facts["digests"], strict=True) if two[0] != two[1]

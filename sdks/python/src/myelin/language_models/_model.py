@@ -7,7 +7,7 @@ from typing import Any
 
 import torch
 from torch import nn
-from transformers import AutoModelForCausalLM, GenerationConfig
+from transformers import AutoModelForCausalLM
 
 from ._checkpoint import DTYPES, Checkpoint
 
@@ -20,15 +20,16 @@ def empty_model(checkpoint: Checkpoint, dtype: str) -> Any:
 
 def load_ends(model: Any, checkpoint: Checkpoint) -> None:
     """Reads the embeddings, the last norm and the head."""
-    base, dtype = model.base_model, model.dtype
+    base, dtype, is_tied = model.base_model, model.dtype, model.config.tie_word_embeddings
     for name, part in list(base.named_children()):
         if name == "rotary_emb":
             base.rotary_emb = type(part)(model.config).eval()
+        elif part is model.get_input_embeddings() and is_tied and not checkpoint.has(f"{name}.weight"):
+            part.load_state_dict({"weight": checkpoint.read("lm_head.weight", dtype)}, assign=True)
         elif name != checkpoint.family.layers:
             found = {key: checkpoint.read(f"{name}.{key}", dtype) for key in part.state_dict()}
             part.load_state_dict(found, assign=True)
     head, embeddings = model.get_output_embeddings(), model.get_input_embeddings().weight
-    is_tied = model.config.tie_word_embeddings
     own = (
         checkpoint.read("lm_head.weight", dtype) if checkpoint.has("lm_head.weight") or not is_tied else None
     )
@@ -36,5 +37,7 @@ def load_ends(model: Any, checkpoint: Checkpoint) -> None:
     head.weight = (
         embeddings if own is None or (is_tied and torch.equal(own, embeddings)) else nn.Parameter(own)
     )
-    if (file := checkpoint.optional_file("generation_config.json")) is not None:
-        model.generation_config = GenerationConfig.from_pretrained(file.parent)
+    unset = dict.fromkeys(("generation_config", "from_pipeline", "cache_dir", "proxies", "token"))
+    off = dict.fromkeys(("force_download", "local_files_only", "trust_remote_code"), False)
+    files = {"pretrained_model_name_or_path": checkpoint.files.source, "revision": checkpoint.files.revision}
+    model.adjust_generation_fn(from_auto_class=True, subfolder="", **unset, **off, **files)

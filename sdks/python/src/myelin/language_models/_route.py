@@ -16,6 +16,7 @@ from . import _wire as wire
 
 _ANSWER_SECONDS = 5.0
 _SILENT_MAX = 10
+_SERVING_ROLES = {"member", "model-server"}
 
 
 @dataclass(frozen=True)
@@ -42,8 +43,10 @@ class Found:
 
 
 async def discover(agent: Agent, config_digest: str, model: str, only: Collection[str] | None) -> Found:
-    """All stages whose configuration is that of the model. Their weights are still to be compared."""
+    """All stages that may see the text, and whose configuration is that of the model. Their weights are still
+    to be compared."""
     services = await agent.mesh.services()
+    trusted = {agent.id, *(one.agent for one in services.agents if _SERVING_ROLES.intersection(one.roles))}
     offered = [
         Hop(service.agent, service.name, range(int(parts[2]), int(parts[3]) + 1), parts[0], {})
         for service in services.agents
@@ -53,9 +56,11 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
     found = Found([], [_silent(one, code) for one, code in services.unanswered.items()][:_SILENT_MAX])
 
     async def ask(hop: Hop) -> None:
-        if only is not None and hop.agent not in only and hop.name not in only:
+        if hop.agent not in trusted if only is None else hop.agent not in only and hop.name not in only:
             if hop._stage.startswith(f"layers-{config_digest}-"):
-                found.left_out.append(f"{hop} is not among your agents")
+                found.left_out.append(
+                    f"{hop} is not among your agents" if only is not None else _untrusted(hop)
+                )
             return
         try:
             type = wire.type_of(hop._stage)
@@ -78,6 +83,11 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
 
     await asyncio.gather(*map(ask, offered))
     return found
+
+
+def _untrusted(hop: Hop) -> str:
+    grant = f"myelin trust add {hop.agent} --add-role model-server"
+    return f"{hop} has no right to see your text; name it in agents, or run: {grant}"
 
 
 def _silent(agent: str, code: str) -> str:
