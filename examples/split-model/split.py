@@ -31,7 +31,6 @@ batch = tokenizer(
 labels = batch.input_ids.masked_fill(batch.attention_mask == 0, -100)
 whole = AutoModelForCausalLM.from_pretrained(NAME)
 split = copy.deepcopy(whole)
-parameters = list(split.parameters())
 
 with Agent(name="alice") as alice, Agent(listen=LOOPBACK) as bob, Agent(listen=LOOPBACK) as carol:
     blocks = list(split.transformer.h)
@@ -48,6 +47,7 @@ with Agent(name="alice") as alice, Agent(listen=LOOPBACK) as bob, Agent(listen=L
 
 print(f"text: {tokenizer.decode(tokens[1][1])!r}")
 print(f"same tokens: {torch.equal(*tokens)}")
+parameters = list(split.parameters())
 pairs = zip(whole.parameters(), parameters, strict=True)
 distance = max((one.grad - other.grad).abs().max().item() for one, other in pairs)
 print(f"gradients of {len(parameters)} tensors within {distance:.1e}")

@@ -1,10 +1,8 @@
 """What the tests of stages share: two agents, and a tiny model."""
 
-import contextlib
 import importlib.util
 import time
 import unittest
-import warnings
 
 from myelin.sync import Agent
 
@@ -39,7 +37,7 @@ def assert_same_weights(one, other):
 
 
 class StageCase(unittest.TestCase):
-    """Bob serves, and Alice calls. A warning about a stage is an error unless the test expects it."""
+    """Bob serves, and Alice calls."""
 
     @classmethod
     def setUpClass(cls):
@@ -47,13 +45,6 @@ class StageCase(unittest.TestCase):
         cls.bob = cls.enterClassContext(Agent(name="bob", listen=LOOPBACK))
         cls.alice = cls.enterClassContext(Agent())
         cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
-
-    def setUp(self):
-        from myelin._stage_program import program_of
-
-        program_of(self.alice._inner)._warned.clear()
-        self.enterContext(warnings.catch_warnings())
-        warnings.filterwarnings("error", "STAGE_")
 
     def serve(self, module, name="part", **options):
         self.stage = self.enterContext(serve(self.bob, name, module, **options))
@@ -68,15 +59,6 @@ class StageCase(unittest.TestCase):
         agent = self.enterContext(Agent())
         agent.join(self.bob.invite(roles=["member"]), roles=["member"])
         return agent
-
-    @contextlib.contextmanager
-    def assert_warns_once(self, pattern):
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            yield
-        texts = [str(one.message) for one in caught if "STAGE_" in str(one.message)]
-        self.assertEqual(len(texts), 1, texts)
-        self.assertRegex(texts[0], pattern)
 
     def assert_soon(self, condition):
         deadline = time.monotonic() + 10

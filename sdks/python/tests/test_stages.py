@@ -93,7 +93,7 @@ class Stages(unittest.TestCase):
         cls.alice.join(cls.bob.invite(roles=["member"]), roles=["member"])
 
     def served(self, module, name="part", **options):
-        self.stage = self.enterContext(serve(self.bob, name, module, **options))
+        self.stage = self.enterContext(serve(self.bob, name, module, weights="private", **options))
         return RemoteModule(self.alice, "bob", name)
 
     def trained(self, module, **options):
@@ -336,11 +336,11 @@ class Stages(unittest.TestCase):
             async with myelin.Agent(name="dora", listen=LOOPBACK) as dora, myelin.Agent() as emil:
                 await emil.join(await dora.invite(roles=["member"]), roles=["member"])
                 async with await serve(dora, "part", there):
-                    remote = RemoteModule(emil, "dora", "part")
+                    remote = await asyncio.to_thread(RemoteModule, emil, "dora", "part")
                     self.assertRaisesRegex(RuntimeError, "to_thread", remote, x)
                     await asyncio.to_thread(lambda: remote(x).sum().backward())
+                    return remote
 
         there, here, x = layers(), layers(), batch()
-        asyncio.run(run())
         here(x * 1).sum().backward()
-        assert_same_gradients(there, here)
+        assert_same_gradients(asyncio.run(run()), here)

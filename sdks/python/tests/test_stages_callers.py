@@ -17,7 +17,7 @@ if HAS_TORCH:
     from torch import nn
 
     from myelin import _stage_callers, _stage_program, _stage_values
-    from myelin.stages import RemoteModule, StageLost, serve
+    from myelin.stages import RemoteModule, StageLost
 
 KILLED_CALLER = """
 import time, torch
@@ -67,33 +67,21 @@ class StageCallers(StageCase):
             first, second = self.split(one), self.split(other)
             for model, seed in ((first, 1), (second, 2), (first, 3), (second, 4)):
                 loss_of(model, seed).backward()
-            with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE.*shared_gradients=True"):
-                first[1].step()
+            first[1].step()
             self.assert_stepped_with(1, 3)
             first[1].zero_grad()
             second[1].step()
             self.assert_stepped_with(1, 2, 3, 4)
 
-    def test_a_step_without_the_gradients_of_an_ended_caller_is_warned(self):
+    def test_a_step_leaves_out_the_gradients_of_an_ended_caller(self):
         self.trained()
         with Agent() as other:
             other.join(self.bob.invite(roles=["member"]), roles=["member"])
             loss_of(self.split(other), 1).backward()
         self.assert_soon(lambda: self.there[0].weight.grad is None)
         loss_of(model := self.split(), 2).backward()
-        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE"):
-            model[1].step()
+        model[1].step()
         self.assert_stepped_with(2)
-
-    def test_a_step_of_the_stages_own_program_for_several_callers_is_warned(self):
-        module = nn.Linear(1, 1)
-        self.enterContext(serve(self.bob, "own", module, optimizer=(optimizer := sgd(module))))
-        for agent in (self.alice, self.other_caller()):
-            optimizer.step()
-            RemoteModule(agent, self.bob.id, "own")(torch.ones(1)).backward()
-        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE.*served optimiser"):
-            optimizer.step()
-            optimizer.step()
 
     def test_gradients_are_shared_on_request(self):
         self.trained(shared_gradients=True)
@@ -123,8 +111,7 @@ class StageCallers(StageCase):
             finally:
                 caller.kill()
         self.assert_soon(lambda: self.there[0].weight.grad is None and self.stage.kept_batches == 0)
-        with self.assert_warns_once("STAGE_GRADIENTS_SEPARATE"):
-            self.split()[1].step()
+        self.split()[1].step()
 
     def test_state_outlasts_a_short_disconnect_and_its_loss_is_an_error(self):
         self.enterContext(mock.patch.object(_stage_callers, "GRACE_SECONDS", 2))
@@ -197,19 +184,23 @@ class StageCallers(StageCase):
             module.register_forward_hook(lambda module, _, y: y + module.calls.add_(1))
             return module
 
-        for make, options in ((remembering, {}), (counting, {}), (nn.Tanh, {"stateful": True})):
+        for make, options in (
+            (remembering, {}),
+            (counting, {"weights": "private"}),
+            (nn.Tanh, {"stateful": True}),
+        ):
             call = self.restarted(make, **options)
             self.assertRaisesRegex(StageLost, "restarted", call)
             call()
             self.stage.close()
 
-    def test_the_restart_of_another_stage_is_a_warning_unless_it_is_declared_stateless(self):
+    def test_the_restart_of_another_stage_is_an_error_unless_it_is_declared_stateless(self):
         class Own(nn.Tanh):
             pass
 
         self.restarted(remembering, stateful=False)()
         self.stage.close()
-        with self.assert_warns_once("STAGE_RESTARTED.*stateful=True"):
+        with self.assertRaisesRegex(StageLost, "restarted.*stateful=False"):
             self.restarted(Own)()
 
     def test_layers_of_pytorch_and_calls_of_further_stages_restart_without_a_word(self):

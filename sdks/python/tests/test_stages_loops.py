@@ -1,8 +1,9 @@
-"""A loop that cannot reach the optimiser of a stage is warned before its first wrong step, and a right one
-is not. These tests turn the warnings into errors."""
+"""A loop that cannot reach the optimiser of a stage raises before its first wrong step."""
 
 import tempfile
 import unittest
+
+from myelin import MyelinError
 
 from .stage_case import HAS_TORCH, HAS_TRAINER, StageCase, assert_same_weights, loss_of, sgd, tiny
 
@@ -25,8 +26,8 @@ class StageLoops(StageCase):
         return model, model[1], sgd(model)
 
     def assert_stopped(self, code, step):
-        """The stage has not moved when the warning comes."""
-        self.assertRaisesRegex(UserWarning, f'^STAGE_{code}: .*"part" at bob', step)
+        """The stage has not moved when the error comes."""
+        self.assertRaisesRegex(MyelinError, f'^STAGE_{code}: .*"part" at bob', step)
         assert_same_weights(self.there, tiny()[1])
 
     def test_a_loop_that_never_steps_the_stage(self):
@@ -95,21 +96,56 @@ class StageLoops(StageCase):
         optimizer.param_groups[0]["lr"] /= 2
         remote.step()
         loss_of(model).backward()
-        self.assertRaisesRegex(UserWarning, "^STAGE_RATE_FIXED", remote.step)
+        self.assertRaisesRegex(MyelinError, "^STAGE_RATE_FIXED", remote.step)
 
     def test_a_saved_model_that_lacks_a_stage_which_learns(self):
         model, _, _ = self.start()
         loss_of(model)
         self.assert_stopped("WEIGHTS_NOT_SAVED", model.state_dict)
 
-    def test_by_default_the_loop_is_warned_once_and_goes_on(self):
+    def test_clipping_at_a_bound_that_only_the_whole_model_reaches(self):
         model, _, optimizer = self.start()
-        with self.assert_warns_once("STAGE_NOT_STEPPED.*local_parameters=True"):
-            for _ in range(4):
-                loss_of(model).backward()
-                optimizer.step()
+        loss_of(whole := tiny()).backward()
+        total = nn.utils.get_total_norm([one.grad for one in whole.parameters()])
+        loss_of(model).backward()
+        torch.testing.assert_close(nn.utils.clip_grad_norm_(model.parameters(), 0.99 * total), total)
+        self.assert_stopped("GRADIENTS_UNCLIPPED", optimizer.step)
 
-    def test_a_right_loop_beside_another_model_is_not_warned(self):
+    def test_a_frozen_stage_stays_and_passes_its_gradients_on(self):
+        def each(module):
+            for one in module.parameters():
+                one.requires_grad = False
+
+        def all_but_the_first(model):
+            model.requires_grad_(False)[0].requires_grad_()
+
+        for freeze in (lambda model: each(model[1]), all_but_the_first):
+            model, remote, optimizer = self.start()
+            whole = tiny()
+            for one, its_optimizer in ((model, optimizer), (whole, sgd(whole))):
+                freeze(one)
+                loss_of(one).backward()
+                its_optimizer.step()
+            remote.step()
+            assert_same_weights(self.there, tiny()[1])
+            assert_same_weights(model[0], whole[0])
+
+    def test_a_checkpoint_around_a_stage_that_draws_random_numbers(self):
+        for is_reentrant in (True, False):
+            model, _, _ = self.start()
+            x = torch.ones(2, 4, requires_grad=True)
+            checkpoint(model, x, use_reentrant=is_reentrant).sum().backward()
+            self.there.append(nn.Dropout())
+            loss = checkpoint(model, x, use_reentrant=is_reentrant).sum()
+            self.assert_stopped("DRAWS_AGAIN", loss.backward)
+
+    def test_the_saved_model_has_only_real_parameters(self):
+        self.serve(tiny()[1], weights="private")
+        loss_of(model := self.split())
+        self.assertEqual(list(model.state_dict()), ["0.weight", "0.bias", "2.weight", "2.bias"])
+        model.load_state_dict(model.state_dict())
+
+    def test_a_right_loop_beside_another_model_goes_on(self):
         """It accumulates, has a second loss, masks a gradient, and clips at a bound that it never reaches."""
         model, remote, optimizer = self.start()
         whole, other = tiny(), tiny()
@@ -147,12 +183,20 @@ class StageLoops(StageCase):
             optimizer.step()
         remote.step()
 
-    def test_any_loop_may_train_around_a_stage_without_an_optimiser(self):
-        self.serve(tiny()[1])
-        model = self.split()
-        LinearLR(optimizer := sgd(model), 0.01)
-        for _ in range(2):
-            loss_of(model).backward()
-            nn.utils.clip_grad_norm_(model.parameters(), 0.01)
-            optimizer.step()
-        model.state_dict()
+    def test_by_default_any_loop_gives_the_result_of_the_whole_model(self):
+        self.serve(tiny()[1].append(nn.Dropout()))
+        model, whole = self.split(), tiny()
+        whole[1].append(nn.Dropout())
+        for one in (model, whole):
+            torch.manual_seed(0)
+            one[1].get_submodule("0").bias.requires_grad_(False)
+            schedule, scaler = LinearLR(optimizer := sgd(one), 0.01), torch.amp.GradScaler("cpu")
+            for _ in range(3):
+                optimizer.zero_grad()
+                scaler.scale(loss_of(lambda x, one=one: checkpoint(one, x, use_reentrant=False))).backward()
+                scaler.unscale_(optimizer)
+                nn.utils.clip_grad_norm_(one.parameters(), 0.5)
+                scaler.step(optimizer)
+                scaler.update()
+                schedule.step()
+        assert_same_weights(model, whole)

@@ -48,7 +48,7 @@ class StageTraining(StageCase):
         whole[1] = make()
         served, before = copy.deepcopy(whole[1]), copy.deepcopy(whole[1])
         self.serve(served, weights="readable")
-        split[1] = RemoteModule(self.alice, "bob", "part", local_parameters=True)
+        split[1] = RemoteModule(self.alice, "bob", "part")
         self.assertEqual(*([name for name, _ in one.named_parameters()] for one in (whole, split)))
         for model in (whole, split):
             torch.manual_seed(5)
@@ -220,7 +220,7 @@ class StageTraining(StageCase):
 
     def test_others_get_a_callers_weights_only_once_it_stores_them(self):
         self.serve(tiny()[1], weights="writable")
-        model, other = self.split(local_parameters=True), self.split(self.other_caller())
+        model, other = self.split(), self.split(self.other_caller(), local_parameters=False)
         train(model)
         x = torch.ones(8)
         torch.testing.assert_close(other[1](x), tiny()[1](x))
@@ -233,7 +233,7 @@ class StageTraining(StageCase):
         self.assertRaisesRegex(MyelinError, 'weights="writable"', model[1].store_weights)
         self.assertRaisesRegex(MyelinError, "leave out step", model[1].step)
         self.stage.close()
-        self.serve(tiny()[1])
+        self.serve(tiny()[1], weights="private")
         for refused in (lambda: self.split(local_parameters=True), lambda: loss_of(model)):
             self.assertRaisesRegex(MyelinError, 'weights="readable"', refused)
 

@@ -9,6 +9,7 @@ from typing import Any
 import torch
 
 from ._stage_client import StageClient
+from ._stage_loop import loop_error
 from ._stage_torch import is_in_backward_pass, keeps_graph, will_execute
 from ._stage_values import flatten, restore
 
@@ -17,20 +18,32 @@ Forward = Callable[[dict[str, Any], Sequence[Any]], tuple[dict[str, Any], list[A
 
 
 def call(
-    client: StageClient, is_training: bool | None, arguments: Any, forward: Forward | None
+    client: StageClient, is_training: bool | None, arguments: Any, parameters: Forward | torch.nn.Parameter
 ) -> tuple[Any, bool]:
-    """Returns the result of the module, and whether it was in training mode."""
+    """Returns the result of the module, and whether it was in training mode.
+
+    :param parameters: the pass with local ones, or the one that stands for those at the stage.
+    """
     value, inputs = flatten(arguments)
     is_kept = torch.is_grad_enabled()
     needs = [is_kept and one.requires_grad for one in inputs]
     about = {"value": value, "needs": needs, "isKept": is_kept, "isTraining": is_training}
-    answer, outputs, local = forward(about, inputs) if forward else (*client.forward(about, inputs), [])
+    stand_in = parameters if isinstance(parameters, torch.Tensor) else None
+    answer, outputs, local = (
+        (*client.forward(about, inputs), []) if stand_in is not None else parameters(about, inputs)
+    )
+    if stand_in is not None and is_in_backward_pass() and answer.get("hasDrawn", answer["isTraining"]):
+        raise loop_error(
+            "STAGE_DRAWS_AGAIN",
+            f"activation checkpointing repeats the pass of {client.label}, which draws other random numbers "
+            "then, as for dropout; leave the stage out of the checkpoint",
+        )
     if inputs:
         outputs = [one.to(inputs[0].device) for one in outputs]
     if is_kept and any(answer["needs"]):
-        # It stands for the parameters of the stage, which need gradients even if no input does.
-        parameters = torch.empty(0, requires_grad=forward is None).clone()
-        outputs = _Remote.apply(client, answer, outputs, parameters, *inputs, *local)
+        # Its node tells whether a backward pass asks for the gradients of the stage's parameters.
+        link = torch.empty(0) if stand_in is None else stand_in.clone()
+        outputs = _Remote.apply(client, answer, (outputs, stand_in), link, *inputs, *local)
     return restore(answer["value"], outputs), answer["isTraining"]
 
 
@@ -40,10 +53,11 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
         ctx: Any,
         client: StageClient,
         answer: dict[str, Any],
-        outputs: list[Any],
+        untracked: tuple[list[Any], torch.Tensor | None],
         parameters: Any,
         *inputs: Any,
     ) -> tuple[Any, ...]:
+        outputs, ctx.stand_in = untracked
         ctx.client, ctx.batch, ctx.run = client, answer["batch"], answer["run"]
         ctx.parameters, ctx.devices = parameters.grad_fn, [one.device for one in inputs]
         ctx.is_nested = is_in_backward_pass()
@@ -66,9 +80,12 @@ class _Remote(torch.autograd.Function):  # type: ignore[misc]
             _ = ctx.saved_tensors
         is_kept, accumulates = keeps_graph(), ctx.parameters is not None and will_execute(ctx.parameters)
         about = {"batch": ctx.batch, "isKept": is_kept, "accumulates": accumulates}
-        if accumulates and (loop := ctx.client.loop) is not None:
-            loop.before_backward(ctx.client.facts, ctx.is_nested)
-        results = ctx.client.backward(ctx.run, about, gradients)
+        loop = ctx.client.loop if accumulates else None
+        if loop is not None:
+            loop.before_backward(ctx.client.facts, ctx.is_nested, ctx.stand_in)
+        answer, results = ctx.client.backward(ctx.run, about, gradients)
+        if loop is not None:
+            loop.after_backward(ctx.stand_in, float(answer.get("norm", 0)))
         if not is_kept:
             ctx.release.detach()
         moved = [None if one is None else one.to(at) for one, at in zip(results, ctx.devices, strict=True)]

@@ -77,7 +77,17 @@ class StageClient:
         if self.run is None or not self.facts.get("hasOptimizer"):
             return None
         loops = self.program.loops
-        return loops.get(self.run) or loops.setdefault(self.run, Loop(self.label, self.program.warn_once))
+        return loops.get(self.run) or loops.setdefault(self.run, Loop(self.label))
+
+    def offers_parameters(self) -> bool:
+        """Whether the stage leaves the training of its weights to this caller."""
+        try:
+            self._call("permit", None)
+        except MyelinError as error:
+            if error.code in _FORBIDDEN:
+                return False
+            raise
+        return bool(self.facts.get("isReadable")) and not self.facts.get("hasOptimizer")
 
     def forward(self, about: dict[str, Any], inputs: Sequence[Any]) -> tuple[dict[str, Any], list[Any]]:
         if "own" in about and not self._has_copy:
@@ -96,20 +106,23 @@ class StageClient:
             answer, outputs = self._call("forward", self._trained, about, inputs)
         if "fault" in answer:
             raise MyelinError("STAGE_FAILED", f"{self.label}: {answer['text']}", "recoverable")
-        if self.facts.get("hasState"):
+        # None says that no state was seen, which does not rule it out.
+        if self.facts.get("hasState") is not False:
             self._trained = answer["run"]
         return answer, outputs
 
-    def backward(self, run: str, about: dict[str, Any], gradients: Sequence[Any]) -> list[Any]:
+    def backward(
+        self, run: str, about: dict[str, Any], gradients: Sequence[Any]
+    ) -> tuple[dict[str, Any], list[Any]]:
         if not about["accumulates"]:
-            return self._call("backward", run, about, gradients)[1]
+            return self._call("backward", run, about, gradients)
         try:
             if self._trained not in (None, run):
                 # The batch and the earlier gradients are of different runs, so one of them is gone.
                 self._call("permit", self._trained)
             else:
                 self._trained = run
-            return self._call("backward", run, about, gradients)[1]
+            return self._call("backward", run, about, gradients)
         except BaseException:
             self._is_spoiled = True
             raise
@@ -125,12 +138,7 @@ class StageClient:
             raise MyelinError("STAGE_FAILED", text, "usage")
         if (loop := self.program.loops.get(self.run or "")) is not None:
             loop.before_step(self.facts)
-        if self._call("step", self._trained)[0].get("hasLeftOut"):
-            self.program.warn_once(
-                "STAGE_GRADIENTS_SEPARATE",
-                f"a step of {self.label} has used only the gradients of this program, and not those of its "
-                "other callers; pass shared_gradients=True to serve if they belong together",
-            )
+        self._call("step", self._trained)
 
     def zero_grad(self) -> None:
         try:
@@ -163,6 +171,8 @@ class StageClient:
             self._trained = None
         if fault == "restarted" and run == self.run:
             self.run = None
+        if fault == "restarted" and self.facts.get("hasState", False) is None:
+            text += "; if it remembers nothing of its calls, pass stateful=False to serve"
         if fault in ("restarted", "lost"):
             raise StageLost(text)
         if fault == "weights":
@@ -182,17 +192,9 @@ class StageClient:
             self.program.hold(self._inner, self._to, FORWARD + self._name)
 
     def _note(self, answer: dict[str, Any]) -> None:
-        # False rules state out, while None only says that no state was seen.
-        may_have_state = self.run not in (None, answer["run"]) and self.facts.get("hasState") is not False
         if self.run not in (None, answer["run"]):
             self.program.loops.pop(self.run or "", None)
         self.run, self.facts = answer["run"], answer.get("stage", {})
-        if may_have_state:
-            self.program.warn_once(
-                "STAGE_RESTARTED",
-                f"{self.label} has restarted, so it has lost whatever it remembered of earlier calls; pass "
-                "stateful=True to serve to make that an error, or stateful=False if it remembers nothing",
-            )
 
     def _deliver(self, type: str, payload: bytes) -> Message:
         pauses = iter(_RETRY_SECONDS)

@@ -22,6 +22,12 @@ def set_random_state(state: torch.Tensor) -> None:
     torch.set_rng_state(state)
 
 
+def random_states(device: torch.device) -> list[torch.Tensor]:
+    """Those of the generators from which a module on this device can draw."""
+    own = [] if device.type == "cpu" else [torch.get_device_module(device).get_rng_state(device)]
+    return [torch.get_rng_state(), *own]
+
+
 class CallerContext:
     def __init__(self, random_state: torch.Tensor, autocast: str | None, device: torch.device) -> None:
         self.new_random_state: torch.Tensor | None = None

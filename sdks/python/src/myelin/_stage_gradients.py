@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-import warnings
-import weakref
+import math
 from collections.abc import Iterator
-from functools import partial
 
 import torch
 
@@ -35,15 +33,11 @@ class Gradients:
         self._current: Caller | None = None
         self._aside: dict[Caller, list[tuple[torch.Tensor, torch.Tensor | None]]] = {}
         self._spoiled: set[Caller] = set()
-        self._steps_at_loss: int | None = None
         self._freed: Kept[bool] = Kept(_FREED_MAX)
-        self._is_stepping = self._has_warned = False
         self._rates = None
         if isinstance(optimizer, torch.optim.Optimizer):
             self._rates = Rates(optimizer)
             of_stages.add(optimizer)
-            hook = optimizer.register_step_pre_hook(partial(_before_step, weakref.ref(self)))
-            weakref.finalize(self, hook.remove)
 
     @property
     def facts(self) -> dict[str, bool]:
@@ -67,10 +61,13 @@ class Gradients:
     def needs_room(self, caller: Caller) -> bool:
         return self.owner(caller) not in (_ALL, *self.owners)
 
-    @property
-    def has_lost(self) -> bool:
-        """Whether a caller has ended with gradients since the last step."""
-        return self._steps_at_loss == self.steps
+    def norm(self) -> float:
+        """Of the gradients in ``grad``."""
+        found = (one.grad for one in self._parameters() if one.grad is not None)
+        found = (one.coalesce().values() if one.is_sparse else one for one in found)
+        return math.hypot(
+            *(float(one.norm(dtype=torch.promote_types(one.dtype, torch.float32))) for one in found)
+        )
 
     @contextlib.contextmanager
     def using(self, caller: Caller) -> Iterator[None]:
@@ -92,23 +89,9 @@ class Gradients:
         if self.owner(caller) in self._spoiled:
             raise Fault(f"a backward pass has failed halfway; {hint}")
         self.steps += 1
-        self._is_stepping = True
-        try:
-            with self.using(caller):
-                self.optimizer.step()
-        finally:
-            self._is_stepping = False
+        with self.using(caller):
+            self.optimizer.step()
         self.clear(caller)
-
-    def check_own_step(self) -> None:
-        """The stage's own program steps, which uses only the gradients in ``grad``."""
-        if not (self._is_stepping or self._has_warned) and (self._aside or self.has_lost):
-            warnings.warn(
-                "STAGE_GRADIENTS_SEPARATE: this step of a served optimiser uses only the gradients of the "
-                "latest caller that is still running; pass shared_gradients=True to serve for all",
-                stacklevel=5,
-            )
-            self._has_warned = True
 
     def clear(self, caller: Caller) -> None:
         owner = self._select(caller)
@@ -118,9 +101,7 @@ class Gradients:
         self._current = None
         self.owners.discard(owner)
         self._spoiled.discard(owner)
-        if self._freed.get(*caller):
-            self._freed.drop(*caller)
-            self._steps_at_loss = None
+        self._freed.drop(*caller)
 
     def free(self, caller: Caller) -> None:
         """If the caller comes back after all, its next step is refused."""
@@ -130,7 +111,6 @@ class Gradients:
             self.owners.discard(caller)
             self._spoiled.discard(caller)
             self._freed.put(*caller, True)
-            self._steps_at_loss = self.steps
 
     def _select(self, caller: Caller) -> Caller:
         owner = self.owner(caller)
@@ -147,8 +127,3 @@ class Gradients:
     def _parameters(self) -> set[torch.Tensor]:
         groups = () if self.optimizer is None else self.optimizer.param_groups
         return {*self._module.parameters(), *(one for group in groups for one in group["params"])}
-
-
-def _before_step(gradients: weakref.ref[Gradients], *_: object) -> None:
-    if (found := gradients()) is not None:
-        found.check_own_step()

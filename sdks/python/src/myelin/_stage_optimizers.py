@@ -11,6 +11,7 @@ from typing import Any
 
 import torch
 from torch.optim.optimizer import register_optimizer_step_pre_hook
+from torch.utils.weak import WeakTensorKeyDictionary
 
 from ._stage_torch import will_execute
 
@@ -19,6 +20,8 @@ _TOLERANCE = 0.01
 
 of_stages: weakref.WeakSet[torch.optim.Optimizer] = weakref.WeakSet()
 """Those that this process has passed to ``serve``. They belong to no loop."""
+stand_ins = WeakTensorKeyDictionary()
+"""The parameters that stand for those of a stage. Their gradients do not come from autograd."""
 scalers: weakref.WeakSet[torch.amp.GradScaler] = weakref.WeakSet()
 _watches: weakref.WeakKeyDictionary[torch.optim.Optimizer, OptimizerWatch] = weakref.WeakKeyDictionary()
 _step_hooks: list[Any] = []
@@ -133,4 +136,4 @@ def _watch_of(optimizer: torch.optim.Optimizer) -> OptimizerWatch | None:
 def _peak_of(parameter: torch.Tensor) -> torch.Tensor | None:
     gradient = parameter.grad
     is_plain = type(gradient) is torch.Tensor and gradient.layout == torch.strided and gradient.numel() > 0
-    return gradient.detach().abs().max() if is_plain else None
+    return gradient.detach().abs().max() if is_plain and parameter not in stand_ins else None

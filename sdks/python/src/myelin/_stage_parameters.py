@@ -58,7 +58,7 @@ class LocalParameters:
         *changed, random_state = results[count:]
         for name, value in zip(answer["changed"], changed, strict=True):
             if value.shape != tensors[name].shape:
-                text = f"{client.label} has changed the shape of {name!r}, which local_parameters forbids"
+                text = f"{client.label} has changed the shape of {name!r}, which needs local_parameters=False"
                 raise MyelinError("STAGE_FAILED", text, "usage")
             tensors[name].detach().copy_(value)
         if random_state is not None:

@@ -14,7 +14,7 @@ import torch
 
 from ._kept import Kept
 from ._stage_callers import Caller
-from ._stage_context import CallerContext
+from ._stage_context import CallerContext, random_states
 from ._stage_gradients import Gradients
 from ._stage_state import Snapshot, is_transparent
 from ._stage_torch import version_of
@@ -84,6 +84,7 @@ class Passes:
         inputs = [
             one.requires_grad_() if needs else None for one, needs in zip(given, call["needs"], strict=True)
         ]
+        drawn = random_states(device)
         with context.adopted() if context else contextlib.nullcontext():
             value, results, sizes = self._compute(call, given, substitute)
         outputs = [one if call["isKept"] and one.requires_grad else None for one in results]
@@ -94,7 +95,7 @@ class Passes:
         needs = [one is not None for one in outputs]
         about = {"batch": id, "value": value, "needs": needs, "isTraining": self.module.training}
         if substitute is None or context is None:
-            return about, results
+            return {**about, "hasDrawn": not all(map(torch.equal, drawn, random_states(device)))}, results
         changed = substitute.changed
         return {**about, "changed": list(changed)}, [*results, *changed.values(), context.new_random_state]
 
@@ -127,15 +128,19 @@ class Passes:
         def propagate(only: list[torch.Tensor] | None = None) -> None:
             torch.autograd.backward(*zip(*pairs, strict=True), retain_graph=call["isKept"], inputs=only)
 
+        about = {}
         try:
             if pairs and batch.substitute is not None:
                 batch.substitute.run(propagate)
             elif pairs and call["accumulates"]:
                 with self.gradients.using(caller):
                     propagate()
+                if self.gradients.optimizer is not None:
+                    # As text, since JSON has no infinity.
+                    about["norm"] = repr(self.gradients.norm())
             elif pairs and leaves:
                 propagate(leaves)
-            return {}, [None if one is None else one.grad for one in inputs]
+            return about, [None if one is None else one.grad for one in inputs]
         finally:
             for leaf in leaves:
                 leaf.grad = None

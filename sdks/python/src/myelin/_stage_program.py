@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import os
 import secrets
-import warnings
 import weakref
 from collections import defaultdict, deque
 from concurrent.futures import Future
@@ -30,20 +29,12 @@ class Program:
         self.loops: dict[str, Loop] = {}
         """By the run of their stage."""
         self._holds: dict[tuple[str, str], Future[None]] = {}
-        self._warned: set[str] = set()
 
     def hold(self, agent: Agent, to: str, type: str) -> None:
         """Keeps a request open at a stage, so that the stage learns of the end of this program."""
         held, link = self._holds.get((to, type)), agent._life._link
         if (held is None or held.done()) and link is not None and link.loop.is_running():
             self._holds[to, type] = asyncio.run_coroutine_threadsafe(self._hold(agent, to, type), link.loop)
-
-    def warn_once(self, code: str, text: str) -> None:
-        """It is a warning of Python, like those of PyTorch about a training loop, so filters apply. One that
-        a filter turns into an error is raised each time."""
-        if code not in self._warned:
-            warnings.warn(f"{code}: {text}", stacklevel=2)
-            self._warned.add(code)
 
     async def _hold(self, agent: Agent, to: str, type: str) -> None:
         # A stage of release 0.3 needs the other fields to refuse it without a traceback.

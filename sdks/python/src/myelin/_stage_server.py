@@ -142,9 +142,7 @@ class StageServer:
                     self._make_room()
                 return self.passes.backward(caller, call, given)
             case "step":
-                has_lost = gradients.has_lost
                 gradients.step(caller)
-                return {"hasLeftOut": has_lost or any(map(self._callers.is_present, gradients.separate))}, []
             case "zero-grad":
                 gradients.clear(caller)
             case "describe":
@@ -183,7 +181,8 @@ class StageServer:
 
     def _facts(self) -> dict[str, Any]:
         """What every answer tells about the stage."""
-        return {"hasState": self.passes.has_state, **self.passes.gradients.facts}
+        is_readable = self.passes.weights.access != "private"
+        return {"hasState": self.passes.has_state, "isReadable": is_readable, **self.passes.gradients.facts}
 
 
 def _caller_of(message: Message, call: dict[str, Any]) -> Caller:

@@ -3,11 +3,12 @@ module, with autograd. This module needs PyTorch and NumPy.
 
 ::
 
-    serve(bob, "blocks", blocks, optimizer=torch.optim.SGD(blocks.parameters(), 0.1))
+    serve(bob, "blocks", blocks)
 
     remote = RemoteModule(alice, "bob", "blocks")
+    optimizer = torch.optim.SGD(remote.parameters(), 0.1)
     remote(x).sum().backward()
-    remote.step()
+    optimizer.step()
 """
 
 from __future__ import annotations
@@ -76,7 +77,7 @@ def serve(
     *,
     optimizer: torch.optim.Optimizer | None = None,
     owners: Collection[str] | None = None,
-    weights: Access = ...,
+    weights: Access | None = ...,
     batches_max: int = ...,
     kept_bytes_max: int = ...,
     callers_max: int = ...,
@@ -93,7 +94,7 @@ def serve(
     *,
     optimizer: torch.optim.Optimizer | None = None,
     owners: Collection[str] | None = None,
-    weights: Access = ...,
+    weights: Access | None = ...,
     batches_max: int = ...,
     kept_bytes_max: int = ...,
     callers_max: int = ...,
@@ -109,7 +110,7 @@ def serve(
     *,
     optimizer: torch.optim.Optimizer | None = None,
     owners: Collection[str] | None = None,
-    weights: Access = "private",
+    weights: Access | None = None,
     batches_max: int = _BATCHES_MAX,
     kept_bytes_max: int = _KEPT_BYTES_MAX,
     callers_max: int = _CALLERS_MAX,
@@ -120,20 +121,24 @@ def serve(
 
     :param optimizer: for the parameters of the module. ``RemoteModule.step`` makes its steps.
     :param owners: the ids of the agents that may call it. By default, all whose roles permit it may.
-    :param weights: ``readable`` lets callers that may backpropagate fetch the weights and train a copy,
-        with ``local_parameters`` of ``RemoteModule``. ``writable`` also lets them replace the stage's own.
+    :param weights: ``readable`` lets callers that may backpropagate fetch the weights and train a copy, and
+        ``writable`` also lets them replace the stage's own. The default is ``private`` with an optimiser, and
+        else ``readable``.
     :param batches_max: how many forward passes may wait for their backward pass.
     :param kept_bytes_max: the memory that their activations may have together.
     :param callers_max: how many callers may have gradients or weights at the stage at a time.
     :param shared_gradients: add up the gradients of all callers, so that a step of one uses them all.
     :param stateful: whether the module remembers its calls, so that a restart is an error for its callers.
-        By default, it counts as stateful once a forward pass has changed an attribute or a buffer.
+        By default it counts as stateful, unless it has only classes of PyTorch and Transformers and no
+        forward pass has changed an attribute or a buffer.
     """
     name = checked_name(name)
     if not isinstance(module, torch.nn.Module):
         raise TypeError(f"a stage serves a torch.nn.Module, not {type(module).__name__}")
     if isinstance(owners, str):
         raise TypeError("owners must be a list of agent ids, not one text")
+    if weights is None:
+        weights = "readable" if optimizer is None else "private"
     if weights not in get_args(Access):
         raise ValueError(f'weights must be "private", "readable" or "writable", not {weights!r}')
     bounds = {"batches_max": batches_max, "kept_bytes_max": kept_bytes_max, "callers_max": callers_max}
