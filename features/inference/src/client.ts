@@ -137,7 +137,6 @@ export class ModelClient implements EncryptedModel {
       hasProbabilities: is.flag,
       signal: is.signal,
       keepsTexts: is.flag,
-      onWarning: is.callback,
     })
     const { schema, layout } = this.description
     const signal = AbortSignal.any(
@@ -156,7 +155,7 @@ export class ModelClient implements EncryptedModel {
     })
     // A server that saw where a client stops would learn which row is out of the range that it has chosen.
     const check = scorer((_, rows) => new Float32Array(rows * layout.outputs))
-    for await (const _ of predictBy(check, table, { ...options, signal, onWarning: () => {} }));
+    for await (const _ of predictBy(check, table, { ...options, signal }));
     const ask = scorer((inputs, rows) =>
       this.#queryMutex.run(() => this.#score(inputs, rows, { ...this.#calling, signal })),
     )

@@ -113,6 +113,11 @@ export function keyOf(label: string): string {
   return label.length <= 5 && /^(?:true|false)$/i.test(label) ? label.toLowerCase() : label
 }
 
+/** Labels with the same one differ only in letter case or spaces. */
+export function wordOf(label: string): string {
+  return label.replace(/\s/g, '').toLowerCase().normalize()
+}
+
 /** The inputs of a column, without its bins. */
 export function inputsOf(column: InputColumn): number {
   if (column.kind === 'cycle') return column.points

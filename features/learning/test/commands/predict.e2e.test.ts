@@ -114,7 +114,7 @@ test('a copied cell is a string unless its number prints as the same text', asyn
   assert.equal(copied.stderr, '')
 })
 
-test('a model that has learned from dates predicts rows that have none', async () => {
+test('a model that has learned from dates needs their column, whose cells may be empty', async () => {
   const lines = Array.from({ length: 300 }, (_, at) => {
     const day = new Date(Date.UTC(2024, 0, (at * 29) % 600)).toISOString().slice(0, 10)
     const weight = 10 + ((at * 13) % 80)
@@ -123,8 +123,8 @@ test('a model that has learned from dates predicts rows that have none', async (
   const data = file('parcels.csv', ['shipped,weight,fee', ...lines].join('\n'))
   const model = join(folder, 'parcels.safetensors')
   await runMyelin(['swarm', '--agents', '2', '--data', data, '--target', 'fee', '--save', model])
-  const { stdout, stderr } = await predict(model, file('new.csv', 'weight\n40\n'), '--json')
-  assert.match(stderr, /warning: the date column "shipped" is missing and counts as empty/)
+  await assertRefused(['predict', model, file('new.csv', 'weight\n40\n')], /"shipped" is missing/)
+  const { stdout } = await predict(model, file('empty.csv', 'shipped,weight\n,40\n'), '--json')
   assert.ok(Math.abs(JSON.parse(stdout)[0].prediction - 201) < 20, stdout)
   const dates = file('dates.csv', 'shipped\n2024-05-17\n')
   await assertRefused(['predict', model, dates], /the column "weight" is missing/)

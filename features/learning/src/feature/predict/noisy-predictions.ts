@@ -42,9 +42,8 @@ export async function payForNoise(
   const budget = readEpsilon('budget', values.budget)
   const hide = hiderOf(model, new PredictionNoise(systemRandom, epsilon), values.range)
   // A table that is refused costs nothing.
-  const trial = { onWarning: () => {} }
   let count = 0
-  for await (const { rows } of predict(model, table, trial)) count += rows.length
+  for await (const { rows } of predict(model, table)) count += rows.length
   using _lock = lockTraining(home)
   const spent = await chargePredictions(fileStore(home), { count, epsilon, budget })
   return {

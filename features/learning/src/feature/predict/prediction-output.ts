@@ -40,7 +40,6 @@ export async function printPredictions(
   const how = {
     hasProbabilities: options.probabilities,
     keepsTexts: !output.isJson,
-    onWarning: warn,
   }
   for await (const batch of predict(how)) {
     await printer.print(batch)

@@ -11,6 +11,7 @@ import {
   type NumberRules,
   scaledMax,
   type TargetColumn,
+  wordOf,
 } from '../schema.ts'
 import { amountOf, isBlankWord, isCurrency } from './amounts.ts'
 import { momentOf, secondsOfNumber } from './dates.ts'
@@ -121,7 +122,12 @@ function cycleCoder(column: CycleColumn, rules: ReadingRules): CellCoder {
 
 /** A label also matches the number that a spreadsheet makes of it, such as 0.5 of 0.50, unless that is a label too. */
 function labelCoder(labels: readonly string[]): CellCoder {
-  const places = new Map(labels.map((label, at) => [keyOf(label), at]))
+  const indexes = new Map(labels.map((label, at) => [keyOf(label), at]))
+  const words = Map.groupBy(labels.keys(), (at) => wordOf(labels[at]!))
+  const respelt = (label: string) => {
+    const alike = words.get(wordOf(label))
+    return alike?.length === 1 ? alike[0]! : -1
+  }
   const codes = new Map(
     labels.flatMap((label, at) =>
       /^\d+\.\d+0$/.test(label) ? [[Number(label), at] as const] : [],
@@ -129,8 +135,9 @@ function labelCoder(labels: readonly string[]): CellCoder {
   )
   return (cell, text) => {
     // After a training with --missing, NA can be a category.
-    if (cell === null) return places.get(text?.trim() ?? '') ?? places.get('') ?? -1
-    if (typeof cell === 'string' || codes.size === 0) return places.get(keyOf(labelOf(cell))) ?? -1
-    return places.get(`${codeOf(cell, text)}`) ?? places.get(`${cell}`) ?? codes.get(cell) ?? -1
+    if (cell === null) return indexes.get(text?.trim() ?? '') ?? indexes.get('') ?? -1
+    if (typeof cell === 'string') return indexes.get(keyOf(cell)) ?? respelt(cell)
+    if (codes.size === 0) return indexes.get(labelOf(cell)) ?? -1
+    return indexes.get(`${codeOf(cell, text)}`) ?? indexes.get(`${cell}`) ?? codes.get(cell) ?? -1
   }
 }

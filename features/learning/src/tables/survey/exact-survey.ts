@@ -109,7 +109,7 @@ export async function surveyExactly(sum: Sum, setup: Setup, wishes: Wishes): Pro
         })
   })
   const notes = doubts.concat([...measured].flatMap(([at, own]) => notesOn(own, at === last)))
-  return surveyOf(columns, { found, target, counts, rules, rows, notes }, wishes)
+  return surveyOf(columns, { found, target, counts, labels, rules, rows, notes }, wishes)
 }
 
 function asText(column: ColumnFacts, isTarget: boolean): ColumnKind {

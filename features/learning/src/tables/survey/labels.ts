@@ -4,7 +4,7 @@ import { utf8Length } from '@myelin/base'
 import { dateOrders, type ReadingRules, shown, unusable } from '@myelin/tables'
 import { categoriesMax, classesMax, labelBytesMax, vectorLengthMax } from '../limits.ts'
 import type { Question, Sum } from '../questions.ts'
-import { type ClassesColumn, type InputColumn, keyOf } from '../schema.ts'
+import { type ClassesColumn, type InputColumn, keyOf, wordOf } from '../schema.ts'
 import { namesId } from './column-names.ts'
 import { readUnion, unionLength } from './label-union.ts'
 
@@ -81,13 +81,13 @@ export async function gatherLabels(
   return all
 }
 
-/** Returns the reason if the column is left out. `isDeclared` says that the user has called it categorical. */
+/** Returns the reason if the column is left out. `isDeclared` says that the user has called it categorical, which keeps `Aa` and `AA` apart. */
 export function categoryColumn(
   name: string,
   labels: Labels,
   { rows, isDeclared }: { readonly rows: number; readonly isDeclared: boolean },
 ): InputColumn[] | string {
-  const categories = spellingsOf(labels, categoriesMax)
+  const categories = spellingsOf(labels, categoriesMax, isDeclared ? keyOf : wordOf)
   const covered = totalOf(labels)
   const isSparse = covered < coveredShareMin * rows
   if (namesId(name) && !isDeclared && (isSparse || covered < groupRowsMin * labels.size))
@@ -109,7 +109,7 @@ export function classesColumn(name: string, classes: readonly string[]): Classes
 }
 
 export function classesIn(name: string, labels: Labels): string[] {
-  const classes = spellingsOf(labels, Infinity)
+  const classes = spellingsOf(labels, Infinity, keyOf)
   const twins = twinsIn(classes)
   if (twins === undefined) return classes
   throw unusable(`${shown(name)} has both ${twins}; spell them alike, or name all with --classes`)
@@ -122,13 +122,13 @@ export function twinsIn(labels: readonly string[], senseOf = wordSense): string 
 }
 
 function wordSense(label: string): unknown {
-  const word = label.toLowerCase()
+  const word = wordOf(label)
   return word === 'true' ? '1' : word === 'false' ? '0' : word
 }
 
 /** The most common labels, each in its most common spelling, and sorted. */
-function spellingsOf(labels: Labels, max: number): string[] {
-  const byKey = Map.groupBy([...labels].sort(byCount), ([label]) => keyOf(label))
+function spellingsOf(labels: Labels, max: number, senseOf: (label: string) => string): string[] {
+  const byKey = Map.groupBy([...labels].sort(byCount), ([label]) => senseOf(label))
   const spellings = Array.from(byKey.values(), ([first]) => first![0]).slice(0, max)
   const areNumbers = spellings.every((label) => `${Number(label)}` === label)
   return areNumbers ? spellings.sort((a, b) => Number(a) - Number(b)) : spellings.sort()

@@ -108,7 +108,7 @@ export async function surveyWithNoise(
     notes.push(
       `rows of other classes than ${listed} are left out, if there are any; --classes names rare ones`,
     )
-  return surveyOf(columns, { found, target, counts, rules, rows, notes }, wishes)
+  return surveyOf(columns, { found, target, counts, labels, rules, rows, notes }, wishes)
 }
 
 /** `wholes` is there if the target has only small whole numbers, and counts those that are certain. */

@@ -11,6 +11,7 @@ import {
   scaledEdges,
   type TableSchema,
   type TargetColumn,
+  wordOf,
 } from '../schema.ts'
 import type { Activation } from '../table-model.ts'
 import type { ColumnKind } from './column-kinds.ts'
@@ -40,6 +41,8 @@ interface Findings extends Omit<Survey, 'schema'> {
   readonly target: TargetColumn
   /** The rows of each class. */
   readonly counts: Labels | undefined
+  /** The texts of each column of categories. */
+  readonly labels: ReadonlyMap<number, Labels>
   readonly rules: ReadingRules
 }
 
@@ -74,6 +77,15 @@ export function surveyOf(
     const twins = twinsIn(labels) ?? twinsIn(numbers, Number)
     if (twins !== undefined)
       notes.push(`in ${shown(column.name)}, ${twins} count as different categories`)
+  }
+  for (const [at, labels] of findings.labels) {
+    const [column] = typeof found[at] === 'object' ? found[at] : []
+    if (column?.kind !== 'category' || twinsIn(column.categories, wordOf) !== undefined) continue
+    const twins = twinsIn([...new Set(labels.keys().map(keyOf))], wordOf)
+    if (twins !== undefined)
+      notes.push(
+        `in ${shown(column.name)}, ${twins} are one category; --categorical keeps them apart`,
+      )
   }
   const counts = decision?.kind === 'balanced' ? classRows(findings, notes) : []
   const weights = decision && { weights: weightsFor(findings.target, decision, counts) }

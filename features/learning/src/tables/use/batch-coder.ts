@@ -12,7 +12,7 @@ import {
 } from '@myelin/tables'
 import { isBlankWord } from '../cells/amounts.ts'
 import { coderOf, valueIn } from '../cells/coder.ts'
-import { inputNames, type NumberRules, type TableSchema } from '../schema.ts'
+import { inputNames, type NumberRules, type TableSchema, wordOf } from '../schema.ts'
 
 /** An error names at most so many missing columns. */
 const namedColumnsMax = 10
@@ -37,28 +37,16 @@ export function readingFor(schema: TableSchema, ...more: string[]): BatchOptions
   }
 }
 
-/** The date columns of the model that the table lacks. A table without any of its columns has none to spare. */
-export function missingDates({ inputs }: TableSchema, { columns }: Table): string[] {
-  if (!inputs.some(({ name }) => columns.includes(name))) return []
-  return inputs
-    .filter((input) => input.kind === 'number' && input.date && !columns.includes(input.name))
-    .map(({ name }) => name)
-}
-
-/** Refuses a table that lacks a column of the model. Those in `optional` count as empty. */
-export function batchCoder(
-  schema: TableSchema,
-  table: Table,
-  optional: readonly string[] = [],
-): BatchCoder {
-  demandColumns(
-    inputNames(schema).filter((name) => !optional.includes(name)),
-    table,
-  )
+/** Refuses a table that lacks a column of the model. */
+export function batchCoder(schema: TableSchema, table: Table): BatchCoder {
+  demandColumns(inputNames(schema), table)
   const { inputs } = schema
   const { name, columns, rules } = table
   const places = inputs.map((input) => columns.indexOf(input.name))
   const coders = inputs.map((input) => coderOf(input, rules))
+  const spellings = inputs.map((input) =>
+    Map.groupBy(input.kind === 'category' ? input.categories : [], wordOf),
+  )
   const markers = schema.rules?.missing && markersOf(schema.rules.missing)
   return ({ rows, texts, lines }) => {
     const codes = new Float32Array(rows.length * inputs.length)
@@ -70,7 +58,15 @@ export function batchCoder(
         const cell = markers?.has(found ?? '') ? null : found
         const code = coders[at]!(cell, texts?.[row]?.[places[at]!]) ?? Number.NaN
         codes[row * inputs.length + at] = code
-        if (column.kind === 'category' && code < 0) unknownCells[at]! += 1
+        if (column.kind === 'category' && code < 0) {
+          const alike = typeof cell === 'string' ? spellings[at]!.get(wordOf(cell)) : undefined
+          if (alike !== undefined)
+            throw refusal(
+              { name, line: lines[row], column: column.name },
+              `${shown(`${cell}`)} may be ${alike.map(shown).join(' or ')}. Spell it as one of these.`,
+            )
+          unknownCells[at]! += 1
+        }
         if (column.kind !== 'number') continue
         const value = valueIn(column, cell, rules)
         if (typeof value === 'string')

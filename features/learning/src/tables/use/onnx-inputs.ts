@@ -3,6 +3,7 @@
 import { markersOf } from '@myelin/tables'
 import type { GraphWriter } from '../../tensors/onnx-graph.ts'
 import { types } from '../../tensors/onnx-message.ts'
+import { coderOf } from '../cells/coder.ts'
 import {
   type CategoryColumn,
   type CycleColumn,
@@ -12,6 +13,7 @@ import {
   scaledEdges,
   scaledMax,
   type TableSchema,
+  wordOf,
 } from '../schema.ts'
 
 /** A column as the graph gets it, and the cells that stand for an empty one. */
@@ -101,14 +103,16 @@ function writeCycle(graph: GraphWriter, { period, points }: CycleColumn, source:
 
 function writeCategory(
   graph: GraphWriter,
-  { categories }: CategoryColumn,
+  column: CategoryColumn,
   { input, markers }: Source,
 ): string[] {
+  const [{ categories }, code] = [column, coderOf(column)]
   if (categories.length === 0) return []
   // Places count from 1, and 0 is any other value. A category wins over another one's spelling.
   const places = new Map([
     ...markers.map((marker) => [`${marker}`, categories.indexOf('') + 1] as const),
     ...categories.flatMap((label, at) => spellingsOf(label).map((one) => [one, at + 1] as const)),
+    ...categories.flatMap(casesOf).map((one) => [one, code(one)! + 1] as const),
     ...categories.map((label, at) => [label, at + 1] as const),
   ])
   const place = graph.apply('LabelEncoder', [input], {
@@ -122,6 +126,15 @@ function writeCategory(
   )
   const isThis = graph.apply('Equal', [graph.column(place), all])
   return [graph.apply('Cast', [isThis], { to: types.float })]
+}
+
+/** The usual letter cases of a label. ONNX has no operator that ignores case in every locale. */
+function casesOf(label: string): readonly string[] {
+  const lower = label.toLowerCase()
+  const capitalised = [/^./u, /(?<=^|\s)./gu].map((at) =>
+    lower.replace(at, (one) => one.toUpperCase()),
+  )
+  return [lower, label.toUpperCase(), ...capitalised].filter((one) => wordOf(one) === wordOf(label))
 }
 
 /** Truth values in any case, and whole numbers as pandas writes them in a column with empty cells. */

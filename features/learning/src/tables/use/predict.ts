@@ -1,13 +1,12 @@
 // Applies a model to the rows of a table, batch by batch. The columns are found by their names.
 
-import { is, warnOnce } from '@myelin/base/options'
+import { is } from '@myelin/base/options'
 import {
   type BatchOptions,
   columnName,
   type RowBatch,
   refusal,
   respellings,
-  shown,
   type Table,
   tableOfRows,
 } from '@myelin/tables'
@@ -24,7 +23,7 @@ import {
   type TargetColumn,
 } from '../schema.ts'
 import { requireDenseForm, type TableModel } from '../table-model.ts'
-import { batchCoder, missingDates, readingFor, withInputNames } from './batch-coder.ts'
+import { batchCoder, readingFor, withInputNames } from './batch-coder.ts'
 
 /** So many rows are computed at once: with the widest layer, they take 4 MiB. */
 const rowsAtOnce = 256
@@ -55,14 +54,12 @@ export interface PredictedBatch extends RowBatch {
 /** Options of `predict`. */
 export interface PredictOptions extends Pick<BatchOptions, 'keepsTexts' | 'signal'> {
   readonly hasProbabilities?: boolean
-  /** Gets the warning about a missing date column, which otherwise is one of the process. */
-  readonly onWarning?: (text: string) => void
 }
 
 /**
  * Reads a table in a stream and yields its rows with their predictions. Its columns may have any order and letter case,
  * and those that the model does not use are copied. Throws `LEARNING_DATASET_INVALID` for a text where a number belongs, and for a
- * missing column, unless it is one of dates. That counts as empty, with a warning.
+ * missing column.
  */
 export async function* predict(
   { schema, network }: TableModel,
@@ -73,7 +70,6 @@ export async function* predict(
     hasProbabilities: is.flag,
     signal: is.signal,
     keepsTexts: is.flag,
-    onWarning: is.callback,
   })
   yield* predictBy({ schema, rowsAtOnce, score: forwardPass(network) }, table, options)
 }
@@ -94,15 +90,10 @@ export interface Scorer {
 export async function* predictBy(
   { schema, rowsAtOnce, score }: Scorer,
   given: Table,
-  { hasProbabilities = false, onWarning = warnOfDates, ...options }: PredictOptions = {},
+  { hasProbabilities = false, ...options }: PredictOptions = {},
 ): AsyncGenerator<PredictedBatch> {
   const table = withInputNames(schema, given)
-  const dates = missingDates(schema, table)
-  const code = batchCoder(schema, table, dates)
-  for (const name of dates)
-    onWarning(
-      `the date column ${shown(name)} is missing and counts as empty; add it for better predictions, or train with --ignore`,
-    )
+  const code = batchCoder(schema, table)
   const read = outputReader(schema.target, hasProbabilities)
   const [stride, width] = [schema.inputs.length, outputCount(schema)]
   const inputs = new Float32Array(rowsAtOnce * inputCount(schema))
@@ -128,10 +119,6 @@ export async function* predictBy(
   }
 }
 
-function warnOfDates(text: string): void {
-  warnOnce('DATE_MISSING', text)
-}
-
 /**
  * Does what `predict` does for objects such as `{ age: 52, ward: 'north' }`. Write `null` for an empty cell: a column
  * that no object has counts as missing, because its name is probably misspelt.
@@ -144,7 +131,6 @@ export async function predictRows(
   checkOptions('predictRows', options, {
     signal: is.signal,
     hasProbabilities: is.flag,
-    onWarning: is.callback,
   })
   const inputsOf = inputPicker(model.schema)
   // What is no object is left for `tableOfRows` to refuse.

@@ -271,3 +271,24 @@ test('a robust survey asks again for labels that no site could list', slow, asyn
   }, 'median')
   assert.equal((await gatherLabels(sum, [1])).get(1)?.get('a'), 12)
 })
+
+test('a category in another letter case or with other spaces is that category', slow, async () => {
+  const wards = ['new york', 'New York', 'new york', 'south', 'SOUTH', 'south']
+  const table = madeUp('t', 300, (random, at) => ({
+    ward: wards[at % 6]!,
+    y: (at % 6 < 3 ? 10 : 0) + random.normal() / 10,
+  }))
+  assert.match((await planned([table], {})).notes.join(), /are one category; --categorical/)
+  const { model } = await trained([table], { rounds: 2 })
+  assert.deepEqual(model.schema.inputs, [
+    { kind: 'category', name: 'ward', categories: ['new york', 'south'] },
+  ])
+  const rows = ['new york', 'NEW  York', 'NewYork'].map((ward) => ({ ward }))
+  const [exact, ...others] = await predictRows(model, rows)
+  assert.deepEqual(others, [exact, exact])
+  const apart = [{ kind: 'category', name: 'ward', categories: ['Aa', 'aa'] }] as const
+  const genes = { ...model, schema: { ...model.schema, inputs: apart } }
+  const [one, other] = await predictRows(genes, [{ ward: 'Aa' }, { ward: 'aa' }])
+  assert.notDeepEqual(one, other)
+  await assert.rejects(predictRows(genes, [{ ward: 'AA' }]), /"AA" may be "Aa" or "aa"/)
+})
