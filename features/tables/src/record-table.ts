@@ -15,6 +15,7 @@ import {
 } from './table.ts'
 import type { TableOptions } from './table-options.ts'
 import { TotalRow } from './total-row.ts'
+import { demandNoUnits } from './unit-row.ts'
 
 export type RecordPieces = AsyncIterable<Records & { readonly progress: number }>
 
@@ -35,7 +36,8 @@ export function recordTable(
   async function* batches(wanted: BatchOptions = {}): AsyncGenerator<RowBatch> {
     const { signal, keepsTexts, copiesOthers } = checkedBatchOptions(wanted)
     const reader = { marks, isRead: columnsRead(columns, wanted) }
-    const totals = new TotalRow()
+    const totals = new TotalRow(columns.length)
+    let isFirst = true
     for await (const { records: texts, lines, progress } of records()) {
       signal?.throwIfAborted()
       const rows: Cell[][] = []
@@ -44,10 +46,13 @@ export function recordTable(
         await marks.settle(texts[row]![open]!, open, lines[row]!, wanted)
         open = convert(texts, lines, reader, rows)
       }
-      totals.watch(rows, lines)
-      if (rows.length > 0) yield { rows, lines, progress, ...(keepsTexts && { texts }) }
+      if (rows.length === 0) continue
+      if (isFirst) demandNoUnits(layout, { rows, lines }, reader.isRead)
+      isFirst = false
+      if (!copiesOthers) totals.watch(rows, lines)
+      yield { rows, lines, progress, ...(keepsTexts && { texts }) }
     }
-    if (!copiesOthers) totals.demandNone(name, columns)
+    totals.demandNone(name, columns)
   }
   return { name, columns, batches }
 }

@@ -1,38 +1,85 @@
-// Finds the row of sums that a spreadsheet has below a table. As an example, it would outweigh all others.
+// Finds the rows of sums that a spreadsheet has in a table or below it. As an example, each would outweigh all others.
 
 import { refusal } from './refusal.ts'
 import type { Cell } from './table.ts'
 
 const label =
-  /^(?:(?:grand )?totals?|sum|summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
+  /^(?:(?:grand |sub-?)?totals?|sum|average|mean|(?:zwischen|gesamt)?summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
 
-/** A number that is still a text, such as $1,250. */
-const sum = /^\P{L}*\d\P{L}*$/u
+/** A number that is still a text, such as $1,250, or a dash. */
+const sum = /^\P{L}*$/u
+/** Among fewer rows, one may be the sum of those before it by chance. */
+const summedRowsMin = 10
+/** Each cell may be shown rounded. */
+const tolerance = 1e-3
 
-/** It is the last row, begins with a word that no other row begins with, and has no other text. */
 export class TotalRow {
-  #labelled = 0
-  #lastLine: number | undefined
+  readonly #sums: Float64Array
+  readonly #largest: Float64Array
+  readonly #labels = new Map<string, number>()
+  #rows = 0
+  #summing: number | undefined
+  #last: { readonly line: number; readonly word: string } | undefined
 
-  watch(rows: readonly (readonly Cell[])[], lines: readonly number[]): void {
-    const last = rows.at(-1)
-    if (last === undefined) return
-    for (const row of rows) if (isLabelled(row)) this.#labelled += 1
-    const others = last.slice(1).filter((cell) => cell !== null)
-    const hasSums =
-      others.length > 0 && others.every((cell) => typeof cell === 'number' || sum.test(cell))
-    this.#lastLine = isLabelled(last) && hasSums ? lines.at(-1) : undefined
+  constructor(columns: number) {
+    this.#sums = new Float64Array(columns)
+    this.#largest = new Float64Array(columns)
   }
 
-  /** Call it after the last row. */
+  watch(rows: readonly (readonly Cell[])[], lines: readonly number[]): void {
+    for (const [at, row] of rows.entries()) {
+      const word = labelOf(row)
+      if (word !== undefined) this.#labels.set(word, 1 + (this.#labels.get(word) ?? 0))
+      if (this.#addsUp(row, word !== undefined)) this.#summing ??= lines[at]
+      // A note below the table has no figures.
+      if (!row.some(isFigure)) continue
+      const hasNoText = word && row.filter((cell) => !isPlain(cell)).length === 1
+      this.#last = hasNoText ? { line: lines[at]!, word } : undefined
+    }
+  }
+
+  /** Call it after the last row. A label counts only if no other row begins with it. */
   demandNone(name: string, columns: readonly string[]): void {
-    if (this.#lastLine === undefined || this.#labelled > 1) return
-    const message =
-      'the last row looks like the sums of the others. Remove it, or move it up if it is data.'
-    throw refusal({ name, line: this.#lastLine, column: columns[0] || 1 }, message)
+    const column = columns[0] || 1
+    if (this.#summing !== undefined)
+      throw refusal(
+        { name, line: this.#summing, column },
+        'this row has the sums of the rows above it. Remove it and any like it, or move it up if it is data.',
+      )
+    if (this.#last !== undefined && this.#labels.get(this.#last.word) === 1)
+      throw refusal(
+        { name, line: this.#last.line, column },
+        'the last row looks like the sums of the others. Remove it, or move it up if it is data.',
+      )
+  }
+
+  /** Whether each number of the row is the sum of its column so far. One alone needs a label or an empty cell. */
+  #addsUp(row: readonly Cell[], isLabelled: boolean): boolean {
+    let [sums, others] = [0, 0]
+    for (let at = 0; at < row.length; at += 1) {
+      const cell = row[at]
+      if (typeof cell !== 'number') continue
+      const size = Math.abs(cell)
+      if (Math.abs(cell - this.#sums[at]!) > tolerance * size) others += 1
+      else if (size > 2 * this.#largest[at]!) sums += 1
+      this.#sums[at]! += cell
+      if (size > this.#largest[at]!) this.#largest[at] = size
+    }
+    this.#rows += 1
+    if (others > 0 || sums === 0) return false
+    return isLabelled || (this.#rows > summedRowsMin && (sums > 1 || row.includes(null)))
   }
 }
 
-function isLabelled(row: readonly Cell[]): boolean {
-  return typeof row[0] === 'string' && label.test(row[0])
+function labelOf(row: readonly Cell[]): string | undefined {
+  const first = row.find((cell) => cell !== null)
+  return typeof first === 'string' && label.test(first) ? first.toLowerCase() : undefined
+}
+
+function isFigure(cell: Cell): boolean {
+  return typeof cell === 'number' || (cell !== null && sum.test(cell) && /\d/.test(cell))
+}
+
+function isPlain(cell: Cell): boolean {
+  return typeof cell !== 'string' || sum.test(cell)
 }

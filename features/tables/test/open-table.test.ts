@@ -74,6 +74,11 @@ const faults: Readonly<Record<string, readonly [Content, RegExp]>> = {
   'a name twice': ['a,b, a\n1,2,3\n', /line 1, column "a": two columns/],
   'no header': ['1.5,2\n3,4\n', /line 1: the header has only numbers/],
   'a repeated header': ['a,b\n1,2\na,b\n3,4\n', /line 3: the header is repeated/],
+  'sums above a note': ['a,b,c\n,x,2\n,y,3\n,Total,$5\nSource: us,,\n', /line 4.*sums/],
+  'sums without a label': [`a,b,c\n${'x,1,0.5\n'.repeat(12)},12,6\n`, /line 14.*sums/],
+  'sums of a part': ['a,b\nx,2\nx,2\nx,3\nSubtotal,7\ny,1\nSubtotal,1\n', /line 5.*sums/],
+  'a row of units': ['a,b,c\n,-,$\nx,1,2\ny,3,4\n', /line 2, column "c": .*units/],
+  'units beside a description': ['a,b,c\nname,years,m2\nx,1,2\ny,3,4\n', /line 2.*units/],
   'a row of sums': ['a,b\nx,2\ny,3\nTotal,5\n\n', /line 4, column "a": .*sums/],
   'an open quote': ['a,b\n1,2\n3,"x\n4,5\n', /line 3, column 2: the quote/],
   'text after a quote': ['a,b\n"x"y,2\n"z",3\n', /line 2, column 1: the quote/],
@@ -134,6 +139,12 @@ test('a file without a header keeps its first row', async () => {
 
 test('one column with decimal commas is not taken for two', async () => {
   assert.deepEqual(await read('x\n1,5\n2\n2,25\n'), [['x'], [1.5], [2], [2.25]])
+})
+
+test('rows with gaps or with growing numbers are data', async () => {
+  const doubling = Array.from({ length: 20 }, (_, at) => `${2 ** at},${2 ** at}\n`).join('')
+  for (const text of ['a,b\n?,?\n1,2\n3,4\n', 'a,b\nann,few\nbob,2\neve,4\n', `a,b\n${doubling}`])
+    assert.equal((await read(text)).length, text.split('\n').length - 1, text)
 })
 
 test('a row labelled Total is data if another one is, too', async () => {
