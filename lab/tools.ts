@@ -247,6 +247,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/services/main.ts',
       summary: 'run an agent and a worker as services under a real service manager',
     },
+    pytorch: {
+      file: 'lab/trials/pytorch.ts',
+      summary: 'test stages and private steps with PyTorch, as the gate does',
+    },
     resnet: {
       file: 'lab/trials/resnet/main.ts',
       summary: 'train a ResNet-18 from Python, and compare its mean with PyTorch',
