@@ -32,7 +32,7 @@ type PingParams struct {
 	TimeoutMs int64  `json:"timeoutMs,omitempty"`
 }
 
-// Services asks which agents serve which topics and message types.
+// Services asks which agents serve which topics and message types. Each has its roles here.
 func (s Core) Services(ctx context.Context, params ServicesParams) (map[string]any, error) {
 	return call[map[string]any](ctx, s.agent, "services", params)
 }

@@ -29,7 +29,7 @@ public final class Core {
         return links.call("ping", params.fields, PingResult::read);
     }
 
-    /** Asks which agents serve which topics and message types. */
+    /** Asks which agents serve which topics and message types. Each has its {@code roles} here. */
     public CompletableFuture<Map<String, Object>> services(ServicesParams params) {
         return links.call("services", params.fields, Fields::object);
     }

@@ -37,8 +37,8 @@ class Guard:
         if epsilon is None and (per != "site" or delta is not None):
             raise MyelinError("CLI_USAGE", "per and delta describe a budget, so they need epsilon", "usage")
         if epsilon is not None and account is None and home is None:
-            mend = "name a folder as account, or give the agent a home"
-            raise MyelinError("CLI_USAGE", f"epsilon needs an account of what is spent; {mend}", "usage")
+            hint = "name a folder as account, or give the agent a home"
+            raise MyelinError("CLI_USAGE", f"epsilon needs an account of what is spent; {hint}", "usage")
         self._connect = connect
         self._words = ["--private"] if private else []
         self._words += [] if epsilon is None else [f"--epsilon={epsilon}"]

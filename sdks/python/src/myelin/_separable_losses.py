@@ -47,7 +47,7 @@ class SeparableLosses(TorchFunctionMode):  # type: ignore[misc]
     def _by_example(self, values: torch.Tensor) -> torch.Tensor:
         if values.numel() % self._examples:
             hint = "pass the targets of all positions, with ignore_index for those that do not count"
-            raise not_private(f"the targets of the loss cannot be told apart by their example; {hint}")
+            raise not_private(f"the targets of the loss are not as many for each example; {hint}")
         if self._batch_first:
             return values.reshape(self._examples, -1)
         return values.reshape(-1, self._examples).T

@@ -48,7 +48,7 @@ class Methods(Caller):
         agents: Sequence[str] | None = None,
         timeout_ms: int | None = None,
     ) -> dict[str, Any]:
-        """Asks which agents serve which topics and message types."""
+        """Asks which agents serve which topics and message types. Each has its ``roles`` here."""
         result: dict[str, Any] = await self._call(
             "services",
             type=type,

@@ -40,7 +40,7 @@ impl<'a> Core<'a> {
         self.0.call("ping", params)
     }
 
-    /// Asks which agents serve which topics and message types.
+    /// Asks which agents serve which topics and message types. Each has its `roles` here.
     pub fn services(&self, params: &ServicesParams) -> Result<Json, Error> {
         self.0.call("services", params)
     }
