@@ -161,7 +161,7 @@ export class Rulebook {
     const able = rights.filter((right) => this.#allows(right, direction, type, resource))
     if (able.length === 0) return 'forbidden'
     const required = this.required(type)
-    return able.some((right) => hasCapabilities(this.#maskOf(right), required))
+    return able.some((right) => hasCapabilities(this.#maskOf(right, direction), required))
       ? 'allowed'
       : 'incapable'
   }
@@ -217,9 +217,9 @@ export class Rulebook {
     return lender === undefined || this.#sendsAbout(lender, resource)
   }
 
-  #maskOf({ roles, ceiling, lender }: Right): CapabilityMask {
-    const mask = maskOf(this.#rules.policy, roles) & ceiling
-    return lender === undefined ? mask : mask & this.#maskOf(lender)
+  #maskOf({ roles, ceiling, lender }: Right, direction?: Direction): CapabilityMask {
+    const mask = maskOf(this.#rules.policy, roles, direction) & ceiling
+    return lender === undefined ? mask : mask & this.#maskOf(lender, direction)
   }
 
   #lentBy(access: Access, ceiling: CapabilityMask): Right | undefined {

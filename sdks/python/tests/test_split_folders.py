@@ -6,7 +6,7 @@ from unittest import mock
 
 from myelin.sync import Agent
 
-from .split_case import HAS_LIBRARIES, SplitCase, prompts
+from .split_case import HAS_LIBRARIES, LOOPBACK, SplitCase, prompts
 
 if HAS_LIBRARIES:
     import huggingface_hub
@@ -16,7 +16,7 @@ if HAS_LIBRARIES:
     from torch.testing import assert_close
     from transformers import AutoModelForCausalLM
 
-    from myelin.language_models import StageLost, load_model, route_of
+    from myelin.language_models import StageLost, load_model, route_of, serve_layers
 
 
 def weights_of(folder, scale=1):
@@ -172,3 +172,9 @@ class Folders(SplitCase):
             self.assertEqual(hers.describe()["tokens"], 0)
             load_model(erin, folder, agents=[carol.id], wait=0)(**prompts())
             self.assertGreater(hers.describe()["tokens"], 0)
+
+    def test_an_agent_that_may_serve_may_not_ask(self):
+        folder = self.saved()
+        with Agent(listen=LOOPBACK) as erin, Agent() as frank, serve_layers(erin, folder):
+            frank.join(erin.invite(roles=["peer", "model-server"]), roles=["member"])
+            self.assertRaisesRegex(StageLost, "no stage serves", load_model, frank, folder, wait=0)

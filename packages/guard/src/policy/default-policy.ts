@@ -64,12 +64,8 @@ export const defaultPolicy: Policy = {
   'model-user': { ...peer, capabilities: ['forward-propagation'] },
   /** A peer that also changes the weights of a model. */
   'model-trainer': { ...peer, capabilities: everyCapability },
-  /** Serves layers of a language model to this agent, and so sees its text. It may ask no model. */
-  'model-server': {
-    ...peer,
-    sends: ['echo', 'heartbeat', 'ping', 'pong', 'mesh-observe', 'mesh-punch', 'mesh-services'],
-    capabilities: everyCapability,
-  },
+  /** A peer that serves layers of a language model to this agent, and so sees its text. It may ask no model. */
+  'model-server': { ...peer, capabilities: everyCapability },
   /** Only observes. */
   observer: {
     sends: ['ping', 'pong', 'echo', 'mesh-*'],

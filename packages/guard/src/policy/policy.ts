@@ -156,9 +156,14 @@ export function audienceRoles(policy: Policy, roles: readonly string[], type: st
   })
 }
 
-/** Returns the capabilities of all roles together. */
-export function maskOf(policy: Policy, roles: readonly string[]): CapabilityMask {
-  return roles.reduce(
+/** Returns the capabilities of all roles together. Those of `model-server` count only for what it is asked. */
+export function maskOf(
+  policy: Policy,
+  roles: readonly string[],
+  direction: Direction = 'sends',
+): CapabilityMask {
+  const counted = roles.filter((role) => role !== 'model-server' || direction === 'receives')
+  return counted.reduce(
     (mask, role) => mask | capabilityMaskOf(ruleOf(policy, role)?.capabilities ?? []),
     noCapabilities,
   )
