@@ -4,7 +4,8 @@ import { refusal } from './refusal.ts'
 import type { Cell } from './table.ts'
 
 const label =
-  /^(?:(?:grand |sub-?)?totals?|sum|average|mean|(?:zwischen|gesamt)?summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
+  /^(?:(?:grand |sub-?)?totals?|sum|(?:zwischen|gesamt)?summe|gesamt|(?:gesamt)?ergebnis|totale|totaal|итого|合計|合计):?$/i
+const meanLabel = /^(?:average|mean|avg|mittelwert|durchschnitt):?$/i
 
 /** A number that is still a text, such as $1,250, or a dash. */
 const sum = /^\P{L}*$/u
@@ -15,20 +16,29 @@ const tolerance = 1e-3
 
 export class TotalRow {
   readonly #sums: Float64Array
+  readonly #counts: Float64Array
   readonly #largest: Float64Array
   readonly #labels = new Map<string, number>()
   #rows = 0
   #summing: number | undefined
+  #means = 0
+  #meanLine: number | undefined
   #last: { readonly line: number; readonly word: string } | undefined
 
   constructor(columns: number) {
     this.#sums = new Float64Array(columns)
+    this.#counts = new Float64Array(columns)
     this.#largest = new Float64Array(columns)
   }
 
   watch(rows: readonly (readonly Cell[])[], lines: readonly number[]): void {
     for (const [at, row] of rows.entries()) {
-      const word = labelOf(row)
+      const first = row.find((cell) => cell !== null)
+      const word = typeof first === 'string' && label.test(first) ? first.toLowerCase() : undefined
+      const isMean = typeof first === 'string' && meanLabel.test(first)
+      // Average is a rating too, which other rows then have.
+      if (isMean) this.#means += 1
+      if (isMean && this.#hasMeans(row)) this.#meanLine = lines[at]
       if (word !== undefined) this.#labels.set(word, 1 + (this.#labels.get(word) ?? 0))
       if (this.#addsUp(row, word !== undefined)) this.#summing ??= lines[at]
       // A note below the table has no figures.
@@ -41,16 +51,25 @@ export class TotalRow {
   /** Call it after the last row. A label counts only if no other row begins with it. */
   demandNone(name: string, columns: readonly string[]): void {
     const column = columns[0] || 1
-    if (this.#summing !== undefined)
+    const line = this.#summing ?? (this.#means === 1 ? this.#meanLine : undefined)
+    if (line !== undefined)
       throw refusal(
-        { name, line: this.#summing, column },
-        'this row has the sums of the rows above it. Remove it and any like it, or move it up if it is data.',
+        { name, line, column },
+        'this row has the sums or means of the rows above it. Remove it and any like it, or move it up if it is data.',
       )
     if (this.#last !== undefined && this.#labels.get(this.#last.word) === 1)
       throw refusal(
         { name, line: this.#last.line, column },
         'the last row looks like the sums of the others. Remove it, or move it up if it is data.',
       )
+  }
+
+  /** A mean may be shown as a whole number. */
+  #hasMeans(row: readonly Cell[]): boolean {
+    const isMean = (cell: number, at: number) =>
+      Math.abs(cell - this.#sums[at]! / this.#counts[at]!) <= (Number.isInteger(cell) ? 0.5 : 0.05)
+    const numbers = row.flatMap((cell, at) => (typeof cell === 'number' ? [isMean(cell, at)] : []))
+    return numbers.length > 0 && numbers.every(Boolean)
   }
 
   /** Whether each number of the row is the sum of its column so far. One alone needs a label or an empty cell. */
@@ -63,17 +82,13 @@ export class TotalRow {
       if (Math.abs(cell - this.#sums[at]!) > tolerance * size) others += 1
       else if (size > 2 * this.#largest[at]!) sums += 1
       this.#sums[at]! += cell
+      this.#counts[at]! += 1
       if (size > this.#largest[at]!) this.#largest[at] = size
     }
     this.#rows += 1
     if (others > 0 || sums === 0) return false
     return isLabelled || (this.#rows > summedRowsMin && (sums > 1 || row.includes(null)))
   }
-}
-
-function labelOf(row: readonly Cell[]): string | undefined {
-  const first = row.find((cell) => cell !== null)
-  return typeof first === 'string' && label.test(first) ? first.toLowerCase() : undefined
 }
 
 function isFigure(cell: Cell): boolean {

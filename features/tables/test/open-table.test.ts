@@ -77,6 +77,8 @@ const faults: Readonly<Record<string, readonly [Content, RegExp]>> = {
   'sums above a note': ['a,b,c\n,x,2\n,y,3\n,Total,$5\nSource: us,,\n', /line 4.*sums/],
   'sums without a label': [`a,b,c\n${'x,1,0.5\n'.repeat(12)},12,6\n`, /line 14.*sums/],
   'sums of a part': ['a,b\nx,2\nx,2\nx,3\nSubtotal,7\ny,1\nSubtotal,1\n', /line 5.*sums/],
+  'a row of means': ['a,b\nx,2\ny,3\nAverage,2.5\n', /line 4.*means/],
+  'a unit with a digit': ['a,b,c\nyears,1/min,kg\n1,2,3\n4,5,6\n', /line 2.*units/],
   'a row of units': ['a,b,c\n,-,$\nx,1,2\ny,3,4\n', /line 2, column "c": .*units/],
   'units beside a description': ['a,b,c\nname,years,m2\nx,1,2\ny,3,4\n', /line 2.*units/],
   'a row of sums': ['a,b\nx,2\ny,3\nTotal,5\n\n', /line 4, column "a": .*sums/],
@@ -143,7 +145,12 @@ test('one column with decimal commas is not taken for two', async () => {
 
 test('rows with gaps or with growing numbers are data', async () => {
   const doubling = Array.from({ length: 20 }, (_, at) => `${2 ** at},${2 ** at}\n`).join('')
-  for (const text of ['a,b\n?,?\n1,2\n3,4\n', 'a,b\nann,few\nbob,2\neve,4\n', `a,b\n${doubling}`])
+  for (const text of [
+    'a,b\nGood,9\nPoor,1\nAverage,7\n',
+    'a,b\n?,?\n1,2\n3,4\n',
+    'a,b\nann,few\nbob,2\neve,4\n',
+    `a,b\n${doubling}`,
+  ])
     assert.equal((await read(text)).length, text.split('\n').length - 1, text)
 })
 
