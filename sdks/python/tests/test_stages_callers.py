@@ -83,6 +83,19 @@ class StageCallers(StageCase):
         model[1].step()
         self.assert_stepped_with(2)
 
+    def test_a_step_of_the_stages_own_program_for_several_callers_is_refused(self):
+        module = nn.Linear(1, 1)
+        self.serve(module, "own", optimizer=(optimizer := sgd(module)))
+        for agent in (self.alice, self.other_caller()):
+            optimizer.step()
+            RemoteModule(agent, self.bob.id, "own")(torch.ones(1)).backward()
+        self.assertRaisesRegex(MyelinError, "shared_gradients=True", optimizer.step)
+
+    def test_weights_that_do_not_fit_one_call_are_named(self):
+        self.serve(nn.Linear(8, 8))
+        with mock.patch.object(self.alice._inner, "_tensor_bytes_max", 100):
+            self.assertRaisesRegex(MyelinError, "local_parameters=False", self.split)
+
     def test_gradients_are_shared_on_request(self):
         self.trained(shared_gradients=True)
         with Agent() as other:

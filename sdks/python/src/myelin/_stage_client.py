@@ -87,7 +87,14 @@ class StageClient:
             if error.code in _FORBIDDEN:
                 return False
             raise
-        return bool(self.facts.get("isReadable")) and not self.facts.get("hasOptimizer")
+        if "readableBytes" not in self.facts or self.facts.get("hasOptimizer"):
+            return False
+        if self.facts["readableBytes"] > self._inner._tensor_bytes_max:
+            hint = "pass local_parameters=False to leave them there, or serve the module as several stages"
+            raise MyelinError(
+                "STAGE_FAILED", f"the weights of {self.label} do not fit one call; {hint}", "usage"
+            )
+        return True
 
     def forward(self, about: dict[str, Any], inputs: Sequence[Any]) -> tuple[dict[str, Any], list[Any]]:
         if "own" in about and not self._has_copy:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import math
+import weakref
 from collections.abc import Iterator
+from functools import partial
 
 import torch
 
@@ -12,6 +14,7 @@ from ._kept import Kept
 from ._stage_callers import Caller
 from ._stage_optimizers import Rates, of_stages
 from ._stage_values import Fault
+from .errors import MyelinError
 
 # The owner of gradients that several programs share.
 _ALL = Caller("", "")
@@ -34,10 +37,13 @@ class Gradients:
         self._aside: dict[Caller, list[tuple[torch.Tensor, torch.Tensor | None]]] = {}
         self._spoiled: set[Caller] = set()
         self._freed: Kept[bool] = Kept(_FREED_MAX)
+        self._is_stepping = False
         self._rates = None
         if isinstance(optimizer, torch.optim.Optimizer):
             self._rates = Rates(optimizer)
             of_stages.add(optimizer)
+            hook = optimizer.register_step_pre_hook(partial(_before_step, weakref.ref(self)))
+            weakref.finalize(self, hook.remove)
 
     @property
     def facts(self) -> dict[str, bool]:
@@ -89,9 +95,19 @@ class Gradients:
         if self.owner(caller) in self._spoiled:
             raise Fault(f"a backward pass has failed halfway; {hint}")
         self.steps += 1
-        with self.using(caller):
-            self.optimizer.step()
+        self._is_stepping = True
+        try:
+            with self.using(caller):
+                self.optimizer.step()
+        finally:
+            self._is_stepping = False
         self.clear(caller)
+
+    def check_own_step(self) -> None:
+        """A step of the stage's own program uses only the gradients in ``grad``."""
+        if self._aside and not self._is_stepping:
+            text = "this step would lack other callers' gradients; pass shared_gradients=True to serve"
+            raise MyelinError("STAGE_FAILED", text, "usage")
 
     def clear(self, caller: Caller) -> None:
         owner = self._select(caller)
@@ -127,3 +143,8 @@ class Gradients:
     def _parameters(self) -> set[torch.Tensor]:
         groups = () if self.optimizer is None else self.optimizer.param_groups
         return {*self._module.parameters(), *(one for group in groups for one in group["params"])}
+
+
+def _before_step(gradients: weakref.ref[Gradients], *_: object) -> None:
+    if (found := gradients()) is not None:
+        found.check_own_step()

@@ -181,8 +181,9 @@ class StageServer:
 
     def _facts(self) -> dict[str, Any]:
         """What every answer tells about the stage."""
-        is_readable = self.passes.weights.access != "private"
-        return {"hasState": self.passes.has_state, "isReadable": is_readable, **self.passes.gradients.facts}
+        weights = self.passes.weights
+        readable = {} if weights.access == "private" else {"readableBytes": weights.bytes}
+        return {"hasState": self.passes.has_state, **readable, **self.passes.gradients.facts}
 
 
 def _caller_of(message: Message, call: dict[str, Any]) -> Caller:

@@ -24,6 +24,7 @@ class Weights:
         self.access = access
         self.copies: dict[tuple[Caller, str], Copy] = {}
         self.module = module
+        self.bytes = sum(one.nbytes for one in set(tensors_of(module).values()) if not one.is_sparse)
 
     def require_readable(self) -> None:
         if self.access == "private":
