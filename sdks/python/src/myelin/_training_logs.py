@@ -6,7 +6,7 @@ import asyncio
 import logging
 import re
 from collections import Counter, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Any
@@ -28,9 +28,9 @@ class Tracker:
 
     def __init__(self, target: Any) -> None:
         if hasattr(target, "add_scalar"):
-            self._open = partial(_open_tensorboard, target)
+            self._open: Callable[[], _Write] = partial(_open_tensorboard, target)
         elif hasattr(target, "log_metrics") and not hasattr(target, "create_run"):
-            self._open = partial(_open_mlflow, target)
+            self._open = partial(_open_mlflow, target, iter([True]))
         else:
             raise TypeError("log_to must be a SummaryWriter of TensorBoard, or the module mlflow")
         self._thread = ThreadPoolExecutor(1, "myelin-tracker")
@@ -81,10 +81,11 @@ def _open_tensorboard(writer: Any) -> _Write:
     return write
 
 
-def _open_mlflow(mlflow: Any) -> _Write:
-    """The active run is that of the calling thread."""
-    run = (mlflow.active_run() or mlflow.start_run()).info.run_id
-    return lambda figures, round: mlflow.log_metrics(figures, step=round, run_id=run)
+def _open_mlflow(mlflow: Any, starts: Iterator[bool]) -> _Write:
+    """The active run is that of the calling thread, which tries only once to start one. After that, the
+    writing thread starts its own."""
+    run = mlflow.active_run() or (mlflow.start_run() if next(starts, False) else None)
+    return lambda figures, round: mlflow.log_metrics(figures, step=round, run_id=run and run.info.run_id)
 
 
 def _figures(result: Round) -> dict[str, float]:
