@@ -200,7 +200,7 @@ test('a large model is masked in pieces, within the stated error', slow, async (
 test('a worker with demands does not train for a coordinator that hides less', slow, async (t) => {
   const { outcome, work } = await begin(t, { workers: 2, rounds: 1 })
   const [train, evaluate] = [() => assert.fail('trained'), () => assert.fail('measured')]
-  const demands = [{ isPrivate: true }, { epsilon: 8 }]
+  const demands = [{ isPrivate: true }, { epsilon: 8, store: memoryStore() }]
   const told = await Promise.all(demands.map((one) => work({ train, evaluate, ...one })))
   assert.match(told.join('\n'), /lacks --private\n.*lacks --epsilon$/)
   await assert.rejects(outcome, { code: 'LEARNING_SWARM_FAILED' })

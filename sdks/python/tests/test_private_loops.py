@@ -208,6 +208,20 @@ class Neighbours(unittest.TestCase):
         for loop in (in_parts, ahead):
             self.check(noisy, loop=loop)
 
+    def test_what_mixes_examples_only_at_times_or_in_large_batches_is_refused(self):
+        def mixup(permutation):
+            def loss(model, x, y):
+                share = np.random.beta(1, 1) if random.random() < 0.5 else 1
+                return functional.cross_entropy(model(share * x + (1 - share) * x[permutation(len(x))]), y)
+
+            return loss
+
+        def hardest(model, x, y):
+            return functional.cross_entropy(model(x), y, reduction="none").topk(min(8, len(x)))[0].mean()
+
+        for loss in (mixup(torch.randperm), mixup(np.random.permutation), hardest):
+            self.assertRaisesRegex(myelin.MyelinError, "depends on the", self.check, loss)
+
     def test_a_refusal_names_its_cause(self):
         def contrastive(model, x, _):
             return functional.cross_entropy(model(x) @ model(x).T, torch.arange(len(x)))

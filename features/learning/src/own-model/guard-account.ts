@@ -27,7 +27,7 @@ export class GuardAccount {
     const account = await TaskAccount.ofWorker({ epsilon, delta }, store)
     if (parts.per !== 'example' && account.uses.some(isSampled))
       throw refusal(
-        'the account of this worker has tasks that hid only single examples, so no budget holds for all its data; give the worker per="example"',
+        'the account of this worker has tasks that hid only single examples, so no budget holds for all its data; give the worker per="example", or another account if its data is new',
       )
     return new GuardAccount(parts, account)
   }

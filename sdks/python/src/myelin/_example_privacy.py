@@ -81,7 +81,7 @@ class PrivateSteps:
         self._hooks.enter_context(optimizer.register_step_pre_hook(lambda *_: self._before(private, sampler)))
         self._hooks.enter_context(optimizer.register_step_post_hook(lambda *_: self._after(private)))
         if self._only_checks:
-            private.check = LoopCheck(loader, len(sampler), private.max_grad_norm, self._losses.stop)
+            private.check = LoopCheck(loader, rate, private.max_grad_norm, self._losses.stop)
             self._hooks.callback(private.check.close)
             return private, private.check.loader
         kept = ("collate_fn", "num_workers", "pin_memory", "worker_init_fn")
@@ -90,7 +90,7 @@ class PrivateSteps:
 
     def check(self, update: Mapping[str, Any]) -> None:
         if self._only_checks:
-            hint = "take one step for each batch of the loader that make_private returns"
+            hint = "go through the whole loader that make_private returns, whose length varies"
             raise not_private(f"train has returned before the end of its batches; {hint}")
         if self._taken != self._steps:
             raise not_private(self._wrong_count(str(self._taken)))

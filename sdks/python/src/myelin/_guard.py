@@ -49,7 +49,7 @@ class Guard:
         self._words += [] if per == "site" else [f"--per={per}"]
         self._words += [] if delta is None else [f"--delta={delta}"]
         self._words += ["--whole-plan"] if whole_plan else []
-        self._words += [] if epsilon is None or account is not None else [f"--account={home}"]
+        self._words += [] if home is None or account is not None else [f"--account={home}"]
         self._process: GuardLink | None = None
         self._keeps_weights = False
         self._weights_name: object = None

@@ -4,6 +4,7 @@ gradients of all others are the same with it and without it."""
 from __future__ import annotations
 
 import copy
+import itertools
 from collections.abc import Callable, Generator, Sequence
 from typing import Any
 
@@ -18,33 +19,40 @@ from ._unlike_examples import unlike_examples
 _TOLERANCE, _TOLERANCE_NARROW = 1e-3, 5e-2
 # Smaller differences, as a share of the clip, are rounding even in a gradient near zero.
 _FLOOR = 1e-5
+# Enough to meet what a loop does in only some of its steps, as with mixup.
+_TRIALS_MIN = 16
+_BATCH_MAX = 64
 
 _Rows = list[torch.Tensor]
 
 
 class LoopCheck:
-    """The batches are copies of one usual example, the same with an unlike one, and copies of that one.
-    None has a single example, which ``squeeze()`` would turn into no batch."""
+    """Each trial has other random numbers and three batches: copies of a usual example, the same with an
+    unlike one, and copies of that one. None has a single example, which ``squeeze()`` would make no batch."""
 
-    def __init__(self, loader: Any, batches_min: int, clip: float, on_step: Callable[[], None]) -> None:
+    def __init__(self, loader: Any, rate: float, clip: float, on_step: Callable[[], None]) -> None:
         usual, others = unlike_examples(loader)
-        self._batches = [[usual] * 3, [usual] * 3, [usual] * 2]
-        self._batches += [batch for one in others for batch in ([usual, usual, one], [one] * 3)]
+        self._unlike = list(itertools.islice(itertools.cycle(others), max(_TRIALS_MIN, len(others))))
+        sizes = (3, 3, 2, max(4, min(round(rate * len(loader.dataset)), _BATCH_MAX)))
+        batches = [[usual] * size for size in sizes]
+        batches += [batch for one in self._unlike for batch in ([usual] * 3, [usual, usual, one], [one] * 3)]
+        # It is no shorter than the real loader, whose length a loop may count on.
+        batches += [[usual] * 2] * (int(1 / rate) - len(batches))
         self._clip, self._on_step, self._collate = clip, on_step, loader.collate_fn
         self._draws, self._rows = RepeatedDraws(), _Rows()
         self._comparison = self._compare()
         next(self._comparison)
-        # It is no shorter than the real loader, whose length a loop may count on.
-        repeats = [[usual] * 2] * (batches_min - len(self._batches))
         dataset = _FixedExamples(loader.dataset, [usual, *others])
-        self.loader = DataLoader(dataset, batch_sampler=self._batches + repeats, collate_fn=self._batch_of)
+        self.loader = DataLoader(dataset, batch_sampler=batches, collate_fn=self._batch_of)
 
     def add(self, gradients: Sequence[torch.Tensor], is_whole: bool) -> None:
         """Takes those of a batch or of a part of it. Raises ``LoopChecked`` after the last batch."""
         self._on_step()
-        self._draws.restart()
-        device = gradients[0].device
-        self._rows += torch.cat([one.reshape(len(one), -1).to(device).float() for one in gradients], 1)
+        # Of a large batch, the first and the last example are enough.
+        ends = (one if len(one) <= 3 else one[[0, -1]] for one in gradients)
+        self._rows += torch.cat(
+            [one.reshape(len(one), -1).to(gradients[0].device).float() for one in ends], 1
+        )
         if is_whole:
             rows, self._rows = self._rows, []
             try:
@@ -52,10 +60,11 @@ class LoopCheck:
             except BaseException:
                 self._draws.stop()
                 raise
+        self._draws.restart()
 
     def close(self) -> None:
         # After an exception, it stays in the thread of the function, and has no effect there.
-        self._draws.is_on = False
+        self._draws.end()
 
     def _batch_of(self, examples: list[Any]) -> Any:
         self._draws.restart()
@@ -69,12 +78,14 @@ class LoopCheck:
         if not self._has_all(usual, (yield)):
             hint = "draw them with torch, random or numpy.random, or in the dataset"
             raise not_private(f"the loop cannot be checked, since its random numbers do not repeat; {hint}")
-        fewer = yield
+        resized = (yield) + (yield)
         # Random numbers, such as the noise of an autoencoder, repeat only in batches of one size.
-        if self._has_all(usual[:1], usual) and not self._has_all(usual, fewer):
+        if self._has_all(usual[:1], usual) and not self._has_all(usual, resized):
             hint = 'take the mean over the examples, or their sum with loss_reduction="sum"'
             raise not_private(f"the gradient of an example depends on the size of its batch; {hint}")
-        for _ in self._batches[3::2]:
+        for seed in range(len(self._unlike)):
+            self._draws.seed = seed
+            usual = yield
             mixed = yield
             if not self._has_all(usual + (yield), mixed):
                 raise not_private(

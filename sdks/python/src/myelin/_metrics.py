@@ -26,7 +26,7 @@ def bounded_means(found: Measurement) -> tuple[dict[str, float], dict[str, float
             hint = "such as predicted == labels, and not their mean"
             raise not_private(f"to hide each example, the metric {name!r} needs a value for each, {hint}")
         # The type decides, since a refusal by the values would tell of single examples.
-        if name not in found.bounds and not _is_boolean(given):
+        if name not in found.bounds and values.size and not _is_boolean(given):
             hint = f"pass its largest value, as in Measurement(…, bounds={{{name!r}: 10}})"
             raise not_private(f"to hide each example, the metric {name!r} needs booleans or a bound; {hint}")
         if not ((values >= 0) & (values <= bound)).all():

@@ -16,6 +16,7 @@ class RepeatedDraws(TorchDispatchMode):  # type: ignore[misc]
     """It leaves the generators of PyTorch alone, which other threads may use."""
 
     is_on = False
+    seed = 0
     has_seen_narrow = False
     """Whether a pass has computed with 16 bits."""
 
@@ -24,9 +25,9 @@ class RepeatedDraws(TorchDispatchMode):  # type: ignore[misc]
         self._states, self._draws = (random.getstate(), np.random.get_state()), 0
 
     def restart(self) -> None:
-        random.setstate(self._states[0])
-        np.random.set_state(self._states[1])
-        self._draws = 0
+        random.seed(self.seed)
+        np.random.seed(self.seed)
+        self._draws = self.seed << 16
         if not self.is_on:
             self.is_on = True
             self.__enter__()
@@ -35,6 +36,12 @@ class RepeatedDraws(TorchDispatchMode):  # type: ignore[misc]
         if self.is_on:
             self.is_on = False
             self.__exit__(None, None, None)
+
+    def end(self) -> None:
+        """Any thread may call it."""
+        self.is_on = False
+        random.setstate(self._states[0])
+        np.random.set_state(self._states[1])
 
     def __torch_dispatch__(self, function: Any, _: Any, words: Any = (), named: Any = None) -> Any:
         is_random = self.is_on and torch.Tag.nondeterministic_seeded in function.tags
