@@ -222,6 +222,14 @@ class Neighbours(unittest.TestCase):
         for loss in (mixup(torch.randperm), mixup(np.random.permutation), hardest):
             self.assertRaisesRegex(myelin.MyelinError, "depends on the", self.check, loss)
 
+    def test_the_check_copies_rows_and_not_their_dataset(self):
+        def collate(rows):
+            self.assertEqual({row.untyped_storage().nbytes() for (row,) in rows}, {32})
+            return torch.stack([row for (row,) in rows])
+
+        model, data = nn.Linear(8, 1), torch.utils.data.TensorDataset(torch.randn(100, 8))
+        run(model, loop_of(lambda x: model(x).mean()), DataLoader(data, collate_fn=collate), only_checks=True)
+
     def test_a_refusal_names_its_cause(self):
         def contrastive(model, x, _):
             return functional.cross_entropy(model(x) @ model(x).T, torch.arange(len(x)))

@@ -9,6 +9,7 @@ from collections.abc import Callable, Generator, Sequence
 from typing import Any
 
 import torch
+from torch.overrides import TorchFunctionMode
 from torch.utils.data import DataLoader
 
 from ._private_task import LoopChecked, not_private
@@ -107,6 +108,13 @@ class LoopCheck:
         return bool((one - other).norm() <= share * one.norm() + _FLOOR * self._clip)
 
 
+class _Cloning(TorchFunctionMode):  # type: ignore[misc]
+    """``deepcopy`` of a row would copy the memory of the whole dataset."""
+
+    def __torch_function__(self, function: Any, _: Any, words: Any = (), named: Any = None) -> Any:
+        return words[0].clone() if function is torch.Tensor.__deepcopy__ else function(*words, **named or {})
+
+
 class _FixedExamples:
     """Reads each example once, since a dataset may change it at random."""
 
@@ -117,7 +125,10 @@ class _FixedExamples:
         return len(self._dataset)
 
     def __getitem__(self, index: int) -> Any:
-        return copy.deepcopy(self._examples[index]) if index in self._examples else self._dataset[index]
+        if index not in self._examples:
+            return self._dataset[index]
+        with _Cloning():
+            return copy.deepcopy(self._examples[index])
 
     def __getitems__(self, indexes: Sequence[int]) -> list[Any]:
         return [self[index] for index in indexes]
