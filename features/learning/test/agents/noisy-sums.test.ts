@@ -63,7 +63,10 @@ async function trained(
     const answering = at === 1 && spoiledAt >= 0 ? spoiling(agent, spoiledAt) : agent
     const privacy = { agent: answering, signer, isRequired: plan.isPrivate === true }
     // Only the first worker keeps an account of its own.
-    const own = at === 0 && Number.isFinite(epsilon) ? { budget: { epsilon, delta: 1e-5 } } : {}
+    const own =
+      at === 0 && Number.isFinite(epsilon)
+        ? { budget: { epsilon, delta: 1e-5 }, store: memoryStore() }
+        : {}
     const fellows = hasFellows ? ids : undefined
     return () => runSwarmWorker({ agent, coordinator, signal, privacy, fellows, ...own, ...ports })
   })

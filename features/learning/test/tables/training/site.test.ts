@@ -215,7 +215,7 @@ test('classes in two spellings are refused, and doubtful categories are named', 
 })
 
 test('a site whose classes the training does not know is not left out in silence', async () => {
-  const target = { kind: 'classes', name: 'kind', classes: ['Usual', 'secret'] } as const
+  const target = { kind: 'classes', name: 'kind', classes: ['common', 'secret'] } as const
   const setup = { ...withBudget, layout: { ...layout, schema: { ...layout.schema, target } } }
   const table = tableOfRows('t', [...usual, outlier])
   await assert.rejects(siteOf(table).setUp(setup), /200 of its 201 rows have a target/)
