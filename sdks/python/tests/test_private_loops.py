@@ -230,6 +230,18 @@ class Neighbours(unittest.TestCase):
         model, data = nn.Linear(8, 1), torch.utils.data.TensorDataset(torch.randn(100, 8))
         run(model, loop_of(lambda x: model(x).mean()), DataLoader(data, collate_fn=collate), only_checks=True)
 
+    def test_failed_passes_leave_no_modes_of_pytorch_behind(self):
+        def failing(x):
+            model(x)
+            raise MemoryError
+
+        model, loader = nn.Linear(8, 1), DataLoader(list(torch.randn(10, 8)))
+        for only_checks in [True, False] * 5:
+            self.assertRaises(MemoryError, run, model, loop_of(failing), loader, only_checks=only_checks)
+        for only_checks in (True, False):
+            run(model, loop_of(lambda x: model(x).mean()), loader, only_checks=only_checks)
+        self.assertEqual((torch._C._len_torch_function_stack(), torch._C._len_torch_dispatch_stack()), (0, 0))
+
     def test_a_refusal_names_its_cause(self):
         def contrastive(model, x, _):
             return functional.cross_entropy(model(x) @ model(x).T, torch.arange(len(x)))

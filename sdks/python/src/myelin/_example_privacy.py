@@ -101,13 +101,12 @@ class PrivateSteps:
                 raise not_private(f"the tensor {name!r} has changed outside the private steps; {hint}")
 
     def close(self) -> None:
-        # After an exception, it stays in the thread of the function, and has no effect there.
         self._losses.is_on = False
         self._hooks.close()
 
     def _begin_pass(self, batch_first: bool, _: Any, *inputs: Any) -> None:
         if self._taken < self._steps and torch.is_grad_enabled():
-            self._losses.start(inputs, batch_first)
+            self._losses.begin_pass(inputs, batch_first)
 
     def _before(self, private: _Optimizer, sampler: _Sampler) -> None:
         self._losses.stop()

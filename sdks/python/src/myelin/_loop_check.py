@@ -64,7 +64,6 @@ class LoopCheck:
         self._draws.restart()
 
     def close(self) -> None:
-        # After an exception, it stays in the thread of the function, and has no effect there.
         self._draws.end()
 
     def _batch_of(self, examples: list[Any]) -> Any:

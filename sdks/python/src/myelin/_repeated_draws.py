@@ -9,13 +9,14 @@ import numpy as np
 import torch
 from torch.utils._python_dispatch import TorchDispatchMode
 
+from ._thread_mode import ThreadMode
+
 _aten = torch.ops.aten
 
 
-class RepeatedDraws(TorchDispatchMode):  # type: ignore[misc]
+class RepeatedDraws(ThreadMode, TorchDispatchMode):  # type: ignore[misc]
     """It leaves the generators of PyTorch alone, which other threads may use."""
 
-    is_on = False
     seed = 0
     has_seen_narrow = False
     """Whether a pass has computed with 16 bits."""
@@ -28,14 +29,7 @@ class RepeatedDraws(TorchDispatchMode):  # type: ignore[misc]
         random.seed(self.seed)
         np.random.seed(self.seed)
         self._draws = self.seed << 16
-        if not self.is_on:
-            self.is_on = True
-            self.__enter__()
-
-    def stop(self) -> None:
-        if self.is_on:
-            self.is_on = False
-            self.__exit__(None, None, None)
+        self.start()
 
     def end(self) -> None:
         """Any thread may call it."""

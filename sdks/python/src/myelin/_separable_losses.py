@@ -11,29 +11,22 @@ from torch.overrides import TorchFunctionMode
 from torch.utils._pytree import tree_leaves
 
 from ._private_task import not_private
+from ._thread_mode import ThreadMode
 
 
-class SeparableLosses(TorchFunctionMode):  # type: ignore[misc]
+class SeparableLosses(ThreadMode, TorchFunctionMode):  # type: ignore[misc]
     """Takes the mean over the targets of each example first. It is on from a forward pass to its step,
     which run in the same thread."""
 
-    is_on = False
     _examples, _batch_first = 0, True
 
-    def start(self, inputs: Any, batch_first: bool) -> None:
+    def begin_pass(self, inputs: Any, batch_first: bool) -> None:
         axis = 0 if batch_first else 1
         tensors = (one for one in tree_leaves(inputs) if isinstance(one, torch.Tensor) and one.dim() > axis)
         if (first := next(tensors, None)) is None:
             return
         self._examples, self._batch_first = first.shape[axis], batch_first
-        if not self.is_on:
-            self.is_on = True
-            self.__enter__()
-
-    def stop(self) -> None:
-        if self.is_on:
-            self.is_on = False
-            self.__exit__(None, None, None)
+        self.start()
 
     def __torch_function__(self, function: Any, _: Any, words: Any = (), named: Any = None) -> Any:
         named = named or {}
