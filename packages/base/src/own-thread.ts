@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, extname, join } from 'node:path'
 import { getAsset, getAssetKeys, isSea } from 'node:sea'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { Worker, type WorkerOptions } from 'node:worker_threads'
 import { BaseError } from './errors.ts'
 
@@ -29,7 +29,12 @@ export function startThread(
   const asset = `${name}.mjs`
   if (isSea() && getAssetKeys().includes(asset)) return new Worker(getAsset(asset, 'utf8'), asText)
   const path = url?.startsWith('file:') && join(dirname(fileURLToPath(url)), name + extname(url))
-  if (path && existsSync(path)) return new Worker(path, options)
+  if (path && existsSync(path)) {
+    // A thread inherits this option, with which Node.js runs no file.
+    if (!process.execArgv.some((one) => one.startsWith('--input-type')))
+      return new Worker(path, options)
+    return new Worker(`import(${JSON.stringify(pathToFileURL(path))})`, { ...options, eval: true })
+  }
   if (code !== undefined) return new Worker(code, asText)
   const message = `the thread "${name}" cannot run in a bundle; mark the package myelin as external`
   throw new BaseError('BASE_PACKAGE', message, { kind: 'usage' })
