@@ -10,6 +10,7 @@ export const threads: Readonly<Record<string, string>> = {
   'model-thread': 'features/learning/src/own-model/model-thread.ts',
   'score-thread': 'features/scores/src/proving/score-thread.ts',
   'token-thread': 'integrations/keystore/src/pkcs11/token-thread.ts',
+  'verify-thread': 'packages/node/src/backup/verify-thread.ts',
   worker: 'packages/node/src/workers/worker.ts',
 }
 
@@ -22,13 +23,19 @@ export const commandThreads: readonly string[] = [
   'model-thread',
   'score-thread',
   'token-thread',
+  'verify-thread',
 ]
 
 /**
  * These need no optional package and no module of the program, so they also run in a user's bundle. Each has a module
  * `NAME-code.ts` beside it.
  */
-export const embeddedThreads: readonly string[] = ['audit-thread', 'mix-thread', 'token-thread']
+export const embeddedThreads: readonly string[] = [
+  'audit-thread',
+  'mix-thread',
+  'token-thread',
+  'verify-thread',
+]
 
 /** Modules that are imported by their file names, so that a user's bundler leaves them out. */
 export const modulesByName: Readonly<Record<string, string>> = {

@@ -29,7 +29,7 @@ export const commandSections: readonly CommandSection[] = [
   section(
     'stable',
     'Inspect and maintain',
-    'status, logs, peers, doctor, explain, config, metrics, backup, restore, end, version, completion, help',
+    'status, logs, peers, doctor, explain, config, metrics, backup, restore, repair, end, version, completion, help',
   ),
   section('experimental', 'Coding agents', 'connect, team, dashboard, mcp, lease'),
   section(

@@ -46,6 +46,7 @@ const own: Readonly<Record<string, CommandEntry['load']>> = {
   join: async () => (await import('./commands/join.ts')).join,
   backup: async () => (await import('./commands/backup.ts')).backup,
   restore: async () => (await import('./commands/restore.ts')).restore,
+  repair: async () => (await import('./commands/repair.ts')).repair,
   enrol: async () => (await import('./commands/enrol.ts')).enrol,
   'trust list': async () => (await import('./commands/trust/list.ts')).trustList,
   'trust pin': async () => (await import('./commands/trust/pin.ts')).trustPin,

@@ -5,8 +5,9 @@ import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 export type TopicErrorCode = 'TOPIC_INPUT' | 'TOPIC_STORE' | 'TOPIC_UNKNOWN'
 
-export function topicError(code: TopicErrorCode, message: string): MyelinError {
-  return new MyelinError(code, message, { kind: code === 'TOPIC_INPUT' ? 'usage' : 'recoverable' })
+export function topicError(code: TopicErrorCode, message: string, cause?: unknown): MyelinError {
+  const kind = code === 'TOPIC_INPUT' ? 'usage' : 'recoverable'
+  return new MyelinError(code, message, { kind, cause })
 }
 
 /** Throws `TOPIC_INPUT`. */

@@ -57,3 +57,6 @@ export const retryMsMax = 15_000
 export const gapWarningMs = 3_600_000
 /** One retained publication with its topic and type, in bytes. */
 export const publicationBytesMax = 8 * mib
+
+/** How often a reader tries to go on while the database fails. */
+export const reopenMs = 500

@@ -4,6 +4,7 @@
 import type { ReaderGap } from '@myelin/fabric'
 import type { QueueEntry } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
+import { checksumOf } from '@myelin/storage'
 import { topicError } from './errors.ts'
 import { deadLettersBytesMax, deadLettersMax, readersMax } from './limits.ts'
 import type { LogEntry, Start } from './log.ts'
@@ -85,7 +86,7 @@ export class ReaderRows {
   }
 
   load(isDead: boolean): Unfinished[] {
-    const query = `SELECT id, attempts, cursor, time_ms, sender, gap, body FROM unfinished
+    const query = `SELECT id, attempts, cursor, time_ms, sender, gap, body, checksum FROM unfinished
       WHERE reader = ? AND is_dead = ? ORDER BY id`
     return this.#database.sql.rows(query, [this.#number, Number(isDead)]).map((row) => {
       const [id, attempts, cursor, timeMs, from, gap, body] = row as Row
@@ -162,9 +163,11 @@ export class ReaderRows {
 
   #insert({ attempts, cursor, timeMs, from, gap, body }: Unfinished, isDead: boolean): number {
     const insert = this.#database.sql.statement(
-      'INSERT INTO unfinished VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?)',
+      'INSERT INTO unfinished VALUES (NULL, ?, ?, ?, ?, ?, ?, ?, ?, ?)',
     )
     const values = [attempts, cursor, timeMs, from, gap ? JSON.stringify(gap) : null, body]
-    return Number(insert.run(this.#number, Number(isDead), ...values).lastInsertRowid)
+    return Number(
+      insert.run(this.#number, Number(isDead), ...values, checksumOf(body)).lastInsertRowid,
+    )
   }
 }

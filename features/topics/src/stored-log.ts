@@ -3,6 +3,7 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { checksumOf } from '@myelin/storage'
 import { topicError } from './errors.ts'
 import { cursorsMax, pageBytesMax, pageEntriesMax, pollMs } from './limits.ts'
 import {
@@ -89,8 +90,8 @@ export class StoredLog implements LogReader {
     const cursor = this.#last + 1
     // Readers compare times, so these never go back.
     this.#lastMs = Math.max(this.#lastMs, Math.floor(clock.wallMs()))
-    const values = [this.#idOf(cursor), this.#lastMs, body]
-    database.write(() => database.sql.run('INSERT INTO publications VALUES (?, ?, ?)', values))
+    const values = [this.#idOf(cursor), this.#lastMs, body, checksumOf(body)]
+    database.write(() => database.sql.run('INSERT INTO publications VALUES (?, ?, ?, ?)', values))
     this.#last = cursor
     this.#bytes += body.length
     database.touch(this)
@@ -149,14 +150,30 @@ export class StoredLog implements LogReader {
     const last = this.#skips.find((skip) => skip.after > after.cursor)?.after ?? extent.last
     const entries: LogEntry[] = []
     const range = [this.#idOf(after.cursor), this.#idOf(last), pageEntriesMax]
-    const query = 'SELECT id, time_ms, body FROM publications WHERE id > ? AND id <= ? LIMIT ?'
-    let bytes = 0
+    const query =
+      'SELECT id, time_ms, body, checksum FROM publications WHERE id > ? AND id <= ? LIMIT ?'
+    let [bytes, lostUpTo] = [0, last]
     for (const row of after.cursor < extent.last ? database.sql.iterate(query, range) : []) {
       const [id, timeMs, body] = row as [number, number, Uint8Array]
+      const cursor = id % cursorsMax
+      lostUpTo = cursor - 1
       // A publication may be as large as a message.
-      if (bytes > 0 && bytes + body.length > pageBytesMax) break
-      entries.push({ cursor: id % cursorsMax, timeMs, from: self, body })
+      if (
+        cursor !== after.cursor + entries.length + 1 ||
+        (bytes > 0 && bytes + body.length > pageBytesMax)
+      )
+        break
+      entries.push({ cursor, timeMs, from: self, body })
       bytes += body.length
+    }
+    // A repair has deleted what damage had destroyed.
+    if (entries.length === 0 && lostUpTo > after.cursor) {
+      const gap = { reason: 'unreadable', count: lostUpTo - after.cursor } as const
+      return {
+        items: [...gaps, gap],
+        end: { ...after, cursor: lostUpTo },
+        hasMore: lostUpTo < extent.last,
+      }
     }
     const { cursor, timeMs } = entries.at(-1) ?? after
     return { items: [...gaps, ...entries], end: { cursor, timeMs }, hasMore: cursor < extent.last }

@@ -4,18 +4,7 @@
 import { describeError } from '@myelin/base'
 import { Database, GroupCommit } from '@myelin/storage'
 import { topicError } from './errors.ts'
-
-const schema = `
-  CREATE TABLE logs (number INTEGER PRIMARY KEY, topic TEXT NOT NULL UNIQUE, created_ms INTEGER NOT NULL,
-    first INTEGER NOT NULL, last INTEGER NOT NULL, last_ms INTEGER NOT NULL, bytes INTEGER NOT NULL) STRICT;
-  CREATE TABLE publications (id INTEGER PRIMARY KEY, time_ms INTEGER NOT NULL, body BLOB NOT NULL) STRICT;
-  CREATE TABLE skipped (topic TEXT NOT NULL, after INTEGER NOT NULL, last INTEGER NOT NULL) STRICT;
-  CREATE TABLE readers (number INTEGER PRIMARY KEY, source TEXT NOT NULL, topic TEXT NOT NULL,
-    name TEXT NOT NULL, state TEXT NOT NULL, UNIQUE (source, topic, name)) STRICT;
-  CREATE TABLE unfinished (id INTEGER PRIMARY KEY AUTOINCREMENT, reader INTEGER NOT NULL,
-    is_dead INTEGER NOT NULL, attempts INTEGER NOT NULL, cursor INTEGER NOT NULL, time_ms INTEGER NOT NULL,
-    sender TEXT NOT NULL, gap TEXT, body BLOB NOT NULL) STRICT;
-  CREATE INDEX unfinished_by_reader ON unfinished (reader, is_dead)`
+import { topicFormat } from './topic-format.ts'
 
 const pragmas = `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 4000;
   PRAGMA journal_size_limit = 67108864; PRAGMA secure_delete = FAST`
@@ -34,10 +23,13 @@ export class TopicDatabase {
   /** `failed` is called once. Without a path, the database is in memory. Throws `TOPIC_STORE`. */
   constructor(path: string | undefined, failed: (error: Error) => void) {
     const fault = (cause: unknown) =>
-      topicError('TOPIC_STORE', `the store of retained topics has failed: ${describeError(cause)}`)
+      topicError(
+        'TOPIC_STORE',
+        `the store of retained topics has failed: ${describeError(cause)}`,
+        cause,
+      )
     try {
-      const format = { version: 1, schema }
-      const options = { access: 'shared', format, pragmas, pageBytes: 8192 } as const
+      const options = { access: 'shared', format: topicFormat, pragmas, pageBytes: 8192 } as const
       this.sql = Database.open(path ?? ':memory:', options)
     } catch (cause) {
       throw fault(cause)
@@ -60,6 +52,7 @@ export class TopicDatabase {
     }
     const inMemory = { sync: async () => {}, close: () => {} }
     this.#commits = new GroupCommit(parts, path === undefined ? inMemory : undefined)
+    this.sql.onDamage = (error) => this.#commits.fail(error)
   }
 
   /** Runs a change in the open transaction. */

@@ -100,6 +100,12 @@ export interface VaultStore {
   /** Deletes a batch that nobody needs. Its place stays empty, and the note of its effects goes. */
   removeBatch(place: number): void
   batch(place: number): StoredBatch | undefined
+  /** For the batch of an entry that cannot be read. Throws `VAULT_STORE` if that is due to damage. */
+  requireBatch?(place: number): void
+  /** The number of batches for which that has thrown, until they are replaced. */
+  readonly damaged?: number
+  /** Why it accepts no writes any more. */
+  readonly failure?: Error | undefined
   /** The ids of batches from a place on, without those that were removed. */
   ids(from: number, count: number): readonly Uint8Array[]
   /** All batches with this number, which are several after a fork. */

@@ -95,26 +95,37 @@ export class Vault implements AsyncDisposable {
   /** Hexadecimal. */
   readonly id: string
   /** The copy of this agent, for synchronisation. */
-  readonly replica: Replica
+  replica!: Replica
   /** Its changes page by page, for readers in other processes. */
-  readonly feed: ChangeFeed
-  readonly lacks: Lacks
-  readonly #parts: VaultParts
-  readonly #permissions: Permissions
-  readonly #writer: Writer
-  readonly #transactions: Transactions
+  feed!: ChangeFeed
+  lacks!: Lacks
+  #parts!: VaultParts
+  #permissions!: Permissions
+  #writer!: Writer
+  #transactions!: Transactions
   readonly #watchers = new Set<(news: VaultNews) => void>()
   readonly #guards = new Set<() => void>()
   #members: VaultMembers | undefined
-  readonly #index: KeyIndex
-  readonly #tree: BatchTree
-  readonly #copy: Copy
-  readonly #cleaning: Cleaning
-  readonly #sharing: Sharing
+  #index!: KeyIndex
+  #tree!: BatchTree
+  #copy!: Copy
+  #cleaning!: Cleaning
+  #sharing!: Sharing
 
   constructor(parts: VaultParts) {
-    this.#parts = parts
     this.id = hexEncode(parts.id)
+    this.load(parts)
+    this.watch(({ taken }) => {
+      // Further permits of the same parcel may settle it.
+      if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.review())
+    })
+    this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
+  }
+
+  /** Begins with what a store has. After a failed write, the same vault goes on with a new opening of its file. */
+  protected load(parts: VaultParts): void {
+    this.#transactions?.close()
+    this.#parts = parts
     this.#permissions = new Permissions(parts.founder)
     const clock = new HybridClock(parts.clock)
     const shared = { ...parts, vault: parts.id, clock, permissions: this.#permissions }
@@ -144,11 +155,6 @@ export class Vault implements AsyncDisposable {
       writer: this.#writer,
       members: () => this.#members,
     })
-    this.watch(({ taken }) => {
-      // Further permits of the same parcel may settle it.
-      if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.review())
-    })
-    this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
     this.#transactions = new Transactions({
       writer: this.#writer,
       changesOf: (key) => this.#changesOf(key),
@@ -156,12 +162,14 @@ export class Vault implements AsyncDisposable {
       requireKeys: () => this.#requireKeys(),
       requireRight: (key) => this.#requireRight(key),
     })
-    this.feed = new ChangeFeed({
+    const followed = {
       ...parts,
       replica: this.replica,
       self: parts.signer.agent,
-      keysIn: (range) => this.#index.list(range),
-    })
+      keysIn: (range: Parameters<KeyIndex['list']>[0]) => this.#index.list(range),
+    }
+    if (this.feed === undefined) this.feed = new ChangeFeed(followed)
+    else this.feed.load(followed)
   }
 
   get founder(): AgentId {
@@ -585,7 +593,7 @@ export class Vault implements AsyncDisposable {
     this.#requireKeys()
     if (!isEntryKey(key)) return []
     this.lacks.requireEntry(key)
-    return this.replica.entries.changesOf(key)
+    return this.replica.entries.wholeChangesOf(key)
   }
 
   #describeAll(changes: readonly PlacedChange[]): readonly VaultChange[] {
@@ -594,8 +602,12 @@ export class Vault implements AsyncDisposable {
   }
 
   #requireKeys(): void {
-    if (this.#parts.store.isClosed === true)
-      throw new VaultError('VAULT_STORE', 'this vault is closed, with its agent or by "forget"')
+    const { isClosed, failure } = this.#parts.store
+    if (isClosed === true)
+      throw new VaultError(
+        'VAULT_STORE',
+        failure?.message ?? 'this vault is closed, with its agent or by "forget"',
+      )
     if (this.#parts.keys.isEmpty) throw unreadable()
   }
 

@@ -187,8 +187,8 @@ export class AuditDatabase implements AuditReader, Disposable {
 
   entries(from: number, count: number): readonly (Uint8Array | undefined)[] {
     const entries = new Array<Uint8Array | undefined>(count).fill(undefined)
-    const rows = this.#database.statement('SELECT i, data FROM entry WHERE i >= ? AND i < ?')
-    for (const { i, data } of rows.iterate(from, from + count)) {
+    const sql = 'SELECT i, data FROM entry WHERE i >= ? AND i < ?'
+    for (const [i, data] of this.#database.iterate(sql, [from, from + count])) {
       entries[Number(i) - from] = data as Uint8Array
     }
     const archived = Math.min(count, this.entriesFrom - from)

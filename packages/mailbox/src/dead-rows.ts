@@ -1,26 +1,23 @@
 // Dead letters: mail that was given up, each in a row with its reason.
 
-import { crc32 } from 'node:zlib'
 import { type DeadLetter, encodeMail, type Mail } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { Database } from '@myelin/storage'
-import type { Unpack } from './mail-tables.ts'
+import { checksumOf, type Database } from '@myelin/storage'
 import type { Names } from './names.ts'
+import { unpack } from './row-check.ts'
 
 export class DeadRows {
   readonly #database: Database
   readonly #peers: Names
-  readonly #unpack: Unpack
 
-  constructor(database: Database, peers: Names, unpack: Unpack) {
+  constructor(database: Database, peers: Names) {
     this.#database = database
     this.#peers = peers
-    this.#unpack = unpack
   }
 
   add({ side, peer, reason, atMs, mail }: Omit<DeadLetter, 'number'>): number {
     const body = encodeMail(mail)
-    const values = [side, this.#peers.number(peer), reason, atMs, body, crc32(body)]
+    const values = [side, this.#peers.number(peer), reason, atMs, body, checksumOf(body)]
     this.#database.run(
       'INSERT INTO dead (side, peer, reason, at, mail, checksum) VALUES (?, ?, ?, ?, ?, ?)',
       values,
@@ -33,13 +30,13 @@ export class DeadRows {
       'SELECT number, side, peer, reason, at, mail, checksum FROM dead WHERE number > ? ORDER BY number LIMIT ?',
       [after, messagesMax],
     )
-    return rows.map(([number, side, peer, reason, at, mail, checksum]) => ({
+    return rows.map(([number, side, peer, reason, at, mail]) => ({
       number: Number(number),
       side: side as DeadLetter['side'],
       peer: this.#peers.name(Number(peer)) as AgentId,
       reason: String(reason),
       atMs: Number(at),
-      mail: this.#unpack(mail, checksum)[0] as Mail,
+      mail: unpack(this.#database, mail)[0] as Mail,
     }))
   }
 

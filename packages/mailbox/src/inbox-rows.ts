@@ -2,10 +2,9 @@
 // written together share a row of `inbox`, and one of `unread` as long as none or only the first of
 // them have been read. `cursor` is the cursor of the last one. A shelf is 4 · type + priority.
 
-import { crc32 } from 'node:zlib'
 import { type Mail, MailPack, mailPackMessagesMax } from '@myelin/fabric'
-import type { Database, Row } from '@myelin/storage'
-import type { Unpack } from './mail-tables.ts'
+import { checksumOf, type Database, type Row } from '@myelin/storage'
+import { unpack } from './row-check.ts'
 
 /** A mail with its position. */
 export interface ShelvedMail {
@@ -35,7 +34,6 @@ interface InboxRow extends Run {
 
 export class InboxRows {
   readonly #database: Database
-  readonly #unpack: Unpack
   /** The last mails, which have not been written yet. */
   readonly #pack = new MailPack()
   #shelf = 0
@@ -45,9 +43,8 @@ export class InboxRows {
   /** The last row, because the next mail that is read is probably in the same one. */
   #known: InboxRow | undefined
 
-  constructor(database: Database, unpack: Unpack) {
+  constructor(database: Database) {
     this.#database = database
-    this.#unpack = unpack
   }
 
   /** Adds a mail after all others. */
@@ -70,7 +67,7 @@ export class InboxRows {
     const body = this.#pack.take()
     const [last, shelf, peer, bytes] = [this.#last, this.#shelf, this.#peer, this.#bytes]
     this.#bytes = 0
-    const mails = [last, shelf, peer, body, crc32(body), messages]
+    const mails = [last, shelf, peer, body, checksumOf(body), messages]
     this.#database.run('INSERT INTO inbox VALUES (?, ?, ?, ?, ?, ?)', mails)
     this.#addUnread(shelf, { peer, first: last - messages + 1, last }, bytes)
   }
@@ -208,7 +205,7 @@ export class InboxRows {
     this.#known = {
       ...runOf(row),
       shelf: Number(row[3]),
-      mails: this.#unpack(row[4], row[5]),
+      mails: unpack(this.#database, row[4]),
     }
     return this.#known
   }

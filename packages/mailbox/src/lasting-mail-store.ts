@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { type Clock, type Logger, MyelinError, type Random, type Timer } from '@myelin/base'
+import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import {
   type BackoffOptions,
   backoffMs,
@@ -35,9 +35,10 @@ const steadyMs = 60_000
 /** Data that is written and deleted again after a failure, before mail is accepted. */
 const probeBytes = 65_536
 const staleReason =
-  'the mailbox is an old copy with waiting mail, so recipients may take new mail for old; move the file away to start with an empty mailbox'
+  'the mailbox is an old copy with waiting mail, so recipients may take new mail for old; move the file away, with the files whose names begin like its own, to start with an empty mailbox'
 
 export class LastingMailStore implements MailStore {
+  setAside = 0
   readonly #options: LastingMailOptions
   readonly #failed: ((error: Error) => void)[] = []
   readonly #recovered: (() => void)[] = []
@@ -90,7 +91,10 @@ export class LastingMailStore implements MailStore {
   /** Throws an error that says what is wrong with the file. */
   #open(): MailDatabase {
     const { path, random, logger } = this.#options
-    const setAside = (row: string) => logger.log('error', 'mail-set-aside', { path, row })
+    const setAside = (row: string) => {
+      this.setAside += 1
+      logger.log('error', 'mail-set-aside', { path, row })
+    }
     const store = MailDatabase.open(path, { random, setAside })
     // If the disk fails, this may fail too.
     const closed = () => store.close().catch(() => {})
@@ -119,10 +123,8 @@ export class LastingMailStore implements MailStore {
     // A repeated failure is reported once.
     const level = this.#attempts === 1 ? 'error' : 'debug'
     logger.log(level, 'mailbox-failed', { path, reason: error.message })
-    const isDamaged = error instanceof MyelinError && error.kind === 'fatal'
     this.#again?.cancel()
-    if (!isDamaged)
-      this.#again = clock.setTimer(backoffMs(this.#attempts, random, waits), () => this.#retry())
+    this.#again = clock.setTimer(backoffMs(this.#attempts, random, waits), () => this.#retry())
     if (wasOpen) for (const tell of this.#failed) tell(error)
   }
 

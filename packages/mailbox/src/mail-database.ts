@@ -21,11 +21,11 @@ import {
 } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { type Database, GroupCommit } from '@myelin/storage'
+import { type Database, GroupCommit, openRepairing } from '@myelin/storage'
 import { DeadRows } from './dead-rows.ts'
-import { MailTables, mailboxError } from './mail-tables.ts'
+import { MailTables, openingError } from './mail-tables.ts'
 import { Names } from './names.ts'
-import { fillReservedNumbers, mailsOfRow, setBadRowsAside } from './row-check.ts'
+import { fillReservedNumbers, setBadRowsAside } from './row-check.ts'
 import { StoredInbox } from './stored-inbox.ts'
 import { StoredOutbox } from './stored-outbox.ts'
 
@@ -61,21 +61,18 @@ export class MailDatabase implements MailStore {
     this.#options = options
     this.epoch = tables.epoch
     this.#peers = new Names(database, 'peer')
-    const unpack = (body: unknown, checksum: unknown) => this.#unpack(body, checksum)
     this.#outbox = new StoredOutbox({
       database,
       commits: () => this.#commits,
       peers: this.#peers,
-      unpack,
     })
     this.#inbox = new StoredInbox({
       database,
       commits: () => this.#commits,
       peers: this.#peers,
       readKeptMax: options.readKeptMax ?? readMailsKeptMax,
-      unpack,
     })
-    this.#dead = new DeadRows(database, this.#peers, unpack)
+    this.#dead = new DeadRows(database, this.#peers)
     this.#commits = new GroupCommit({
       database: database.sqlite,
       path,
@@ -85,10 +82,15 @@ export class MailDatabase implements MailStore {
       syncing: (changes) => this.#outbox.sendEarly(changes),
       failed: (cause) => this.#failed(cause),
     })
+    database.onDamage = (error) => this.#commits.fail(error)
   }
 
   /** Opens the mail of an agent, or creates the file. Throws `NODE_MAILBOX`. */
   static open(path: string, options: MailDatabaseOptions): MailDatabase {
+    return openRepairing(() => MailDatabase.#open(path, options))
+  }
+
+  static #open(path: string, options: MailDatabaseOptions): MailDatabase {
     const tables = MailTables.open(path, options.random)
     try {
       for (const row of setBadRowsAside(tables.database, options.random)) options.setAside?.(row)
@@ -96,7 +98,7 @@ export class MailDatabase implements MailStore {
       return new MailDatabase(tables, options)
     } catch (cause) {
       tables[Symbol.dispose]()
-      throw mailboxError(`cannot open the mailbox ${path}: ${describeError(cause)}`, cause)
+      throw openingError(path, cause)
     }
   }
 
@@ -241,7 +243,7 @@ export class MailDatabase implements MailStore {
   }
 
   #failed(cause: unknown): Error {
-    const text = `cannot use the mailbox ${this.#tables.path} at the moment: ${describeError(cause)}; check the disk, and mail continues automatically`
+    const text = `cannot use the mailbox ${this.#tables.path} at the moment: ${describeError(cause)}`
     const error =
       cause instanceof NodeError
         ? cause
@@ -253,11 +255,5 @@ export class MailDatabase implements MailStore {
       for (const failed of this.#watchers) failed(error)
     })
     return error
-  }
-
-  #unpack(body: unknown, checksum: unknown): readonly Mail[] {
-    const mails = mailsOfRow(body, checksum)
-    if (mails !== undefined) return mails
-    throw this.#commits.fail(new Error('a mail does not match its checksum'))
   }
 }

@@ -2,9 +2,17 @@
 // it is checked for damage when it is opened.
 
 import { describeError, type Random } from '@myelin/base'
-import { type Mail, mailEpochBytes } from '@myelin/fabric'
+import { mailEpochBytes } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
-import { Database, type DatabaseFormat, leaveMark, readMark } from '@myelin/storage'
+import {
+  Database,
+  type DatabaseFormat,
+  explain,
+  leaveMark,
+  readMark,
+  verifyTrees,
+} from '@myelin/storage'
+import { reconcileMail } from './row-check.ts'
 
 const formatVersion = 2
 /** Largest file that is checked completely. A file of 128 MiB takes a fraction of a second. */
@@ -48,9 +56,6 @@ const fromFormat1 = `
 /** The note with the mark beside the file, which shows whether it is a copy. */
 const placeKey = 'place'
 
-/** Returns the mails of a row. Throws if they do not match their checksum. */
-export type Unpack = (body: unknown, checksum: unknown) => readonly Mail[]
-
 export class MailTables implements Disposable {
   readonly path: string
   readonly database: Database
@@ -93,8 +98,7 @@ export class MailTables implements Disposable {
       return new MailTables(path, database, random)
     } catch (cause) {
       database?.[Symbol.dispose]()
-      if (cause instanceof NodeError) throw cause
-      throw mailboxError(`cannot open the mailbox ${path}: ${describeError(cause)}`, cause)
+      throw openingError(path, cause)
     }
   }
 
@@ -107,8 +111,7 @@ export class MailTables implements Disposable {
       throw mailboxError(`another process keeps reading ${this.path}; stop that process first`)
     // In larger files, the checksums of the mails show damage (row-check.ts).
     const pages = Number(this.database.rows('PRAGMA page_count')[0]?.[0])
-    const fault = pages <= pagesCheckedMax && this.database.rows('PRAGMA quick_check(1)')[0]?.[0]
-    if (fault !== false && fault !== 'ok') throw damaged(this.path, String(fault))
+    if (pages <= pagesCheckedMax) verifyTrees(this.database.sqlite, 'quick')
     return new Uint8Array(this.database.rows('SELECT epoch FROM epoch')[0]?.[0] as Uint8Array)
   }
 
@@ -134,6 +137,8 @@ function formatOf(path: string, random: Random): DatabaseFormat {
     fill: (database) =>
       database.run('INSERT INTO epoch VALUES (?)', [random.fill(new Uint8Array(mailEpochBytes))]),
     migrations: { 1: fromFormat1 },
+    items: ['outbox', 'inbox', 'dead'],
+    reconcile: (database, incomplete) => reconcileMail(database, incomplete, random),
     unknown: (found) =>
       mailboxError(
         `${path} has format ${found}, but this version of Myelin reads format ${formatVersion}`,
@@ -141,9 +146,12 @@ function formatOf(path: string, random: Random): DatabaseFormat {
   }
 }
 
-function damaged(path: string, what: string): NodeError {
-  const message = `the mailbox ${path} is damaged: ${what}; move the file away and restart the agent`
-  return new NodeError('NODE_MAILBOX', message, { kind: 'fatal' })
+export function openingError(path: string, cause: unknown): NodeError {
+  if (cause instanceof NodeError) return cause
+  return mailboxError(
+    `cannot open the mailbox ${path}: ${describeError(explain(path, cause))}`,
+    cause,
+  )
 }
 
 export function mailboxError(message: string, cause?: unknown): NodeError {

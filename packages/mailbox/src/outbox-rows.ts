@@ -2,11 +2,10 @@
 // written together share a row, whose `sequence` is that of the last one. If some of them leave
 // before the others, the others are written again.
 
-import { crc32 } from 'node:zlib'
 import { type Mail, MailPack, mailOverheadBytes, mailPriorities } from '@myelin/fabric'
-import type { Database } from '@myelin/storage'
+import { checksumOf, type Database } from '@myelin/storage'
 import { lanesCached } from './lane-rows.ts'
-import type { Unpack } from './mail-tables.ts'
+import { unpack } from './row-check.ts'
 
 /** The condition for a row whose only mail has neither a type nor a payload. */
 export const isStandIn = `length(mail) = ${mailOverheadBytes}`
@@ -19,7 +18,6 @@ interface Span {
 
 export class OutboxRows {
   readonly #database: Database
-  readonly #unpack: Unpack
   /** The last mails of one lane, which have not been written yet. */
   readonly #pack = new MailPack()
   /**
@@ -31,9 +29,8 @@ export class OutboxRows {
   #first = 0
   #bytes = 0
 
-  constructor(database: Database, unpack: Unpack) {
+  constructor(database: Database) {
     this.#database = database
-    this.#unpack = unpack
   }
 
   /** Adds a mail after all others of its lane. */
@@ -66,7 +63,7 @@ export class OutboxRows {
     if (messages === 0) return
     const body = this.#pack.take()
     const last = this.#first + messages - 1
-    const values = [this.#lane, last, body, crc32(body), this.#bytes, messages]
+    const values = [this.#lane, last, body, checksumOf(body), this.#bytes, messages]
     this.#bytes = 0
     this.#database.run('INSERT INTO outbox VALUES (?, ?, ?, ?, ?, ?)', values)
   }
@@ -108,8 +105,8 @@ export class OutboxRows {
       'SELECT mail, checksum FROM outbox WHERE lane = ? AND sequence >= ? ORDER BY sequence',
       [lane, from],
     )
-    for (const [body, checksum] of rows)
-      for (const mail of this.#unpack(body, checksum)) {
+    for (const [body] of rows)
+      for (const mail of unpack(this.#database, body)) {
         if (mail.sequence > to) return
         if (mail.sequence >= from) yield mail
       }
@@ -147,7 +144,7 @@ export class OutboxRows {
       'SELECT mail, checksum FROM outbox WHERE lane = ? AND sequence = ?',
       place,
     )
-    const mails = this.#unpack(found?.[0], found?.[1])
+    const mails = unpack(this.#database, found?.[0])
     const kept = mails.filter(({ sequence }) => sequence < from || sequence > to)
     // If mails left one by one, the rest of the row would be written again each time.
     const isTogether = kept.length <= mails.length * keptShareMax

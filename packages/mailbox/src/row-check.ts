@@ -1,17 +1,24 @@
 // Checks every row of mail when the file is opened. A row that cannot be read moves to the table `aside`, so the
-// other mail goes on. Earlier versions ignore that table.
+// other mail goes on.
 
-import { crc32 } from 'node:zlib'
 import type { Random } from '@myelin/base'
 import {
   decodeMails,
   encodeMail,
   type Mail,
+  mailEpochBytes,
   mailPackMessagesMax,
   mailPriorities,
   standInMail,
 } from '@myelin/fabric'
-import type { Database, Row } from '@myelin/storage'
+import {
+  checksumOf,
+  type Database,
+  damage,
+  matchesChecksum,
+  type Row,
+  type Tables,
+} from '@myelin/storage'
 import { numbersReservedMax, reservedPrefix } from './lane-rows.ts'
 
 interface BadRow {
@@ -30,11 +37,37 @@ const aside = `CREATE TABLE IF NOT EXISTS aside (
 const has = (name: string, number: string) =>
   `EXISTS (SELECT 1 FROM ${name} WHERE number = ${number})`
 
-/** Returns the mails of a row; undefined if they do not match their checksum. */
-export function mailsOfRow(body: unknown, checksum: unknown): readonly Mail[] | undefined {
-  const bytes = body as Uint8Array
-  const mails = crc32(bytes) === checksum ? decodeMails(bytes) : undefined
-  return mails?.ok === true && mails.value.length > 0 ? mails.value : undefined
+const unreadWithoutMail = `DELETE FROM unread WHERE NOT EXISTS (
+  SELECT 1 FROM inbox WHERE inbox.shelf = unread.shelf
+  AND inbox.cursor BETWEEN unread.cursor AND unread.cursor + ${mailPackMessagesMax}
+  AND inbox.cursor - inbox.messages < unread.cursor
+)`
+
+/** The mails of a row whose checksum the query has verified. */
+export function unpack(database: Database, body: unknown): readonly Mail[] {
+  const mails = mailsOf(body)
+  if (mails === undefined) throw database.explain(damage('a mail is malformed'))
+  return mails
+}
+
+/** After a repair of the file. Rows whose mail is damaged are left to `setBadRowsAside`. */
+export function reconcileMail(
+  database: Tables,
+  incomplete: readonly string[],
+  random: Random,
+): void {
+  database.sqlite.exec(unreadWithoutMail)
+  // Numbers may have been forgotten, and recipients take each number of an epoch only once.
+  if (incomplete.includes('epoch') || incomplete.includes('lane') || incomplete.includes('peer')) {
+    database.sqlite.exec(`DELETE FROM epoch;
+      INSERT OR IGNORE INTO lane SELECT lane, max(sequence) + 1 FROM outbox GROUP BY lane`)
+    database.run('INSERT INTO epoch VALUES (?)', [random.fill(new Uint8Array(mailEpochBytes))])
+  }
+  if (!incomplete.includes('outbox')) return
+  const gaps = database.rows(`SELECT lane, sequence + 1,
+    lead(sequence - messages + 1, 1, next) OVER (PARTITION BY lane ORDER BY sequence) FROM outbox JOIN lane USING (lane)`)
+  for (const [lane, first, end] of gaps as readonly (readonly [number, number, number])[])
+    for (let at = first; at < end; at += 1) addStandIn(database, [lane, at], random)
 }
 
 /** Returns the names of the rows that it has moved, such as `inbox 17`. */
@@ -44,11 +77,7 @@ export function setBadRowsAside(database: Database, random: Random): readonly st
   database.transaction(() => {
     database.sqlite.exec(aside)
     for (const row of bad) move(database, row, random)
-    database.sqlite.exec(`DELETE FROM unread WHERE NOT EXISTS (
-      SELECT 1 FROM inbox WHERE inbox.shelf = unread.shelf
-      AND inbox.cursor BETWEEN unread.cursor AND unread.cursor + ${mailPackMessagesMax}
-      AND inbox.cursor - inbox.messages < unread.cursor
-    )`)
+    database.sqlite.exec(unreadWithoutMail)
   })
   return bad.map(nameOf)
 }
@@ -94,8 +123,13 @@ function* badRows(database: Database): Generator<BadRow> {
 }
 
 function soundMails([, body, checksum, messages, isLinked]: Row): readonly Mail[] | undefined {
-  const mails = mailsOfRow(body, checksum)
+  const mails = matchesChecksum(body, checksum) ? mailsOf(body) : undefined
   return isLinked === 1 && mails?.length === messages ? mails : undefined
+}
+
+function mailsOf(body: unknown): readonly Mail[] | undefined {
+  const mails = decodeMails(body as Uint8Array)
+  return mails.ok && mails.value.length > 0 ? mails.value : undefined
 }
 
 function move(database: Database, row: BadRow, random: Random): void {
@@ -129,13 +163,18 @@ function fillGap(
 }
 
 function addStandIn(
-  database: Database,
+  database: Tables,
   [lane, sequence]: readonly [number, number],
   random: Random,
 ): void {
   const priority = mailPriorities[lane % 4] as Mail['priority']
   const body = encodeMail(standInMail({ priority, sequence }, random))
-  database.run('INSERT INTO outbox VALUES (?, ?, ?, ?, 0, 1)', [lane, sequence, body, crc32(body)])
+  database.run('INSERT INTO outbox VALUES (?, ?, ?, ?, 0, 1)', [
+    lane,
+    sequence,
+    body,
+    checksumOf(body),
+  ])
 }
 
 function nameOf({ table, key }: BadRow): string {

@@ -22,7 +22,6 @@ interface InboxParts {
   readonly peers: Names
   readonly readKeptMax: number
   commits(): GroupCommit
-  unpack(body: unknown, checksum: unknown): readonly Mail[]
 }
 
 export class StoredInbox {
@@ -42,11 +41,11 @@ export class StoredInbox {
   /** Read mails have been deleted up to this cursor. */
   #cursorKept: number
 
-  constructor({ database, commits, peers, readKeptMax, unpack }: InboxParts) {
+  constructor({ database, commits, peers, readKeptMax }: InboxParts) {
     this.#commits = commits
     this.#peers = peers
     this.#types = new Names(database, 'type')
-    this.#rows = new InboxRows(database, unpack)
+    this.#rows = new InboxRows(database)
     this.#readKeptMax = readKeptMax
     this.#cursor = Number(
       database.rows("SELECT max(seq) FROM sqlite_sequence WHERE name = 'inbox'")[0]?.[0] ?? 0,

@@ -12,7 +12,6 @@ import type { AgentId } from '@myelin/identity'
 import type { Database, GroupCommit } from '@myelin/storage'
 import { type Lane, LaneRows } from './lane-rows.ts'
 import { runsOf, takeWithin } from './mail-ranges.ts'
-import type { Unpack } from './mail-tables.ts'
 import type { Names } from './names.ts'
 import { OutboxRows, priorityOf } from './outbox-rows.ts'
 import { UnwrittenMail } from './unwritten-mail.ts'
@@ -20,7 +19,6 @@ import { UnwrittenMail } from './unwritten-mail.ts'
 interface OutboxParts {
   readonly database: Database
   readonly peers: Names
-  readonly unpack: Unpack
   commits(): GroupCommit
 }
 
@@ -47,10 +45,10 @@ export class StoredOutbox {
    */
   #hasNotes = false
 
-  constructor({ database, commits, peers, unpack }: OutboxParts) {
+  constructor({ database, commits, peers }: OutboxParts) {
     this.#commits = commits
     this.#peers = peers
-    this.#rows = new OutboxRows(database, unpack)
+    this.#rows = new OutboxRows(database)
     this.#lanes = new LaneRows(database)
   }
 

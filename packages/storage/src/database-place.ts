@@ -4,11 +4,8 @@
 
 import {
   type BigIntStats,
-  closeSync,
   existsSync,
   fstatSync,
-  fsyncSync,
-  openSync,
   renameSync,
   rmSync,
   statfsSync,
@@ -18,6 +15,7 @@ import { dirname } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { makeDatabaseFile } from '@myelin/base/system'
 import { folderQuietMs } from './limits.ts'
+import { syncFile } from './sync-file.ts'
 
 /** Free space that is needed before a database is used again after a failed write. */
 const roomBytes = 65_536
@@ -55,11 +53,11 @@ export class DatabasePlace {
     rmSync(copy, { force: true })
     makeDatabaseFile(copy)
     database.exec(`VACUUM INTO '${copy.replaceAll("'", "''")}'`)
-    sync(copy, 'r+')
+    syncFile(copy)
     // The log of the old file does not belong to the copy.
     for (const end of ['-wal', '-shm']) rmSync(`${this.#path}${end}`, { force: true })
     renameSync(copy, this.#path)
-    if (process.platform !== 'win32') sync(dirname(this.#path), 'r')
+    syncFile(dirname(this.#path), 'folder')
   }
 }
 
@@ -125,6 +123,16 @@ function isUnchanged(now: BigIntStats | undefined, before: BigIntStats | undefin
   return now.ctimeNs === before?.ctimeNs && now.ino === before.ino && now.dev === before.dev
 }
 
+/** Whether the disk of a file has room, as far as its file system says. */
+export function hasRoom(path: string): boolean {
+  try {
+    const { bavail, bsize } = statfsSync(dirname(path))
+    return bavail * bsize >= roomBytes
+  } catch {
+    return true
+  }
+}
+
 /** Throws if the disk is still full. */
 export function requireRoom(database: DatabaseSync): void {
   database.exec(`CREATE TABLE IF NOT EXISTS room (bytes BLOB);
@@ -135,14 +143,4 @@ export function requireRoom(database: DatabaseSync): void {
 function inodeOf(path: string): string {
   const info = statSync(path, { bigint: true, throwIfNoEntry: false })
   return info === undefined ? '' : `${info.dev} ${info.ino}`
-}
-
-/** Windows syncs only what is open for writing, and a folder opens only for reading. */
-function sync(path: string, flags: 'r' | 'r+'): void {
-  const file = openSync(path, flags)
-  try {
-    fsyncSync(file)
-  } finally {
-    closeSync(file)
-  }
 }

@@ -1,25 +1,29 @@
-// A SQLite file of Myelin. Only its user can read it, it has a write-ahead log, and `user_version`
-// holds the version of its format.
+// A SQLite file of Myelin. Only its user can read it, and it has a write-ahead log. Its queries verify the checksums
+// that they select, and its errors say what to do.
 
-import { existsSync } from 'node:fs'
-import { copyFile, mkdtemp, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { statSync, writeFileSync } from 'node:fs'
 import { DatabaseSync, type SQLInputValue, type StatementSync } from 'node:sqlite'
 import { databaseSyncPragmas, makeDatabaseFile } from '@myelin/base/system'
+import { checksumName, defineChecksums, matchesChecksum } from './checksums.ts'
+import { type DatabaseFormat, finishRepair, migrate, type Row } from './database-format.ts'
+import { damage, explain, faultKindOf } from './faults.ts'
+import { connectForReading } from './inspection.ts'
 import { databaseBusyMs } from './limits.ts'
+import { lockDatabase } from './locks.ts'
+import { noteDamagedFile } from './repair.ts'
+import { repairKnownDamage } from './self-repair.ts'
+import { createdEnding, requireStored, requireWholePages, wasCreated } from './store-files.ts'
 
-export type Row = readonly unknown[]
+export type Statement = {
+  readonly [Call in 'get' | 'all' | 'run']: (
+    ...values: SQLInputValue[]
+  ) => ReturnType<StatementSync[Call]>
+}
 
-export interface DatabaseFormat {
-  readonly version: number
-  /** Creates the tables. */
-  readonly schema: string
-  /** Writes the first rows, in the transaction that creates the tables. */
-  fill?(database: Database): void
-  /** For each earlier version, the SQL that brings a file to this one. */
-  readonly migrations?: Readonly<Record<number, string>>
-  /** The error for a file of any other version. */
-  unknown?(found: number): Error
+interface Query {
+  readonly statement: StatementSync
+  /** The index of the column `checksum`, or -1. */
+  readonly checksumAt: number
 }
 
 export interface DatabaseOptions {
@@ -43,14 +47,18 @@ export interface DatabaseOptions {
 
 export class Database implements Disposable {
   readonly sqlite: DatabaseSync
+  /** Called when a query has met damage. Returns the error that the query throws. */
+  onDamage: ((error: Error) => Error) | undefined
+  readonly #path: string
   /** Held as long as this process may write. */
   readonly #lock: Disposable | undefined
   // All texts are literals of the stores, so their number is limited.
-  readonly #objectStatements = new Map<string, StatementSync>()
-  readonly #arrayStatements = new Map<string, StatementSync>()
+  readonly #statements = new Map<string, Statement>()
+  readonly #queries = new Map<string, Query>()
 
-  private constructor(sqlite: DatabaseSync, lock?: Disposable) {
+  private constructor(sqlite: DatabaseSync, path: string, lock?: Disposable) {
     this.sqlite = sqlite
+    this.#path = path
     this.#lock = lock
   }
 
@@ -59,32 +67,42 @@ export class Database implements Disposable {
    * options and those of SQLite.
    */
   static open(path: string, options: DatabaseOptions): Database {
-    const { access, pragmas = '', pageBytes, busyMs = databaseBusyMs, inUse } = options
+    const { access, format, inUse } = options
     const isFile = path !== ':memory:'
-    const isExclusive = access === 'exclusive'
     using undo = new DisposableStack()
-    // SQLite gives its additional files the permissions of this one.
-    if (isFile) makeDatabaseFile(path)
-    const isLocked = isFile && access === 'one-writer'
-    const lock = undo.use(isLocked ? lockDatabase(path, inUse, options.lockWaitMs) : undefined)
-    const sqlite = undo.use(new DatabaseSync(path, { timeout: isExclusive ? 0 : busyMs }))
     try {
-      // These two take effect only before the log exists.
-      if (isExclusive) sqlite.exec('PRAGMA locking_mode = EXCLUSIVE')
-      if (pageBytes !== undefined) sqlite.exec(`PRAGMA page_size = ${pageBytes}`)
-      sqlite.exec(`PRAGMA journal_mode = WAL; ${databaseSyncPragmas} ${pragmas}`)
+      const isLocked = isFile && access === 'one-writer'
+      const lock = undo.use(isLocked ? lockDatabase(path, inUse, options.lockWaitMs) : undefined)
+      if (isFile) repairKnownDamage(path, format.items, access === 'shared')
+      const database = new Database(undo.use(connect(path, options)), path, lock)
+      const isKnown = isFile && wasCreated(path)
+      if (isKnown && database.version === 0) throw damage('the file has no tables')
+      if (isFile) requireWholePages(path, Number(database.rows('PRAGMA page_size')[0]?.[0]))
+      migrate(database, format)
+      finishRepair(database, format)
+      if (isFile) noteDamagedFile(path)
+      if (isFile && !isKnown) database.#noteCreation()
+      undo.move()
+      return database
     } catch (cause) {
-      throw isExclusive && inUse !== undefined ? inUse(cause) : cause
+      const isTaken = access === 'exclusive' && faultKindOf(cause) === 'in-use'
+      throw isTaken && inUse !== undefined ? inUse(cause) : explain(path, cause)
     }
-    const database = new Database(sqlite, lock)
-    database.#migrate(options.format)
-    undo.move()
-    return database
   }
 
   /** Opens a file without changing it, and without a look at its format. */
-  static read(path: string | URL): Database {
-    return new Database(new DatabaseSync(path, { timeout: databaseBusyMs, readOnly: true }))
+  static read(path: string): Database {
+    const sqlite = new DatabaseSync(path, { timeout: databaseBusyMs, readOnly: true })
+    return new Database(sqlite, path)
+  }
+
+  /** The same for a short look, also on a full or read-only disk. It may not see later changes. */
+  static inspect(path: string): Database {
+    try {
+      return new Database(connectForReading(path), path)
+    } catch (error) {
+      throw explain(path, error)
+    }
   }
 
   /** The version of the format; 0 for a file without tables. */
@@ -92,9 +110,9 @@ export class Database implements Disposable {
     return Number(this.rows('PRAGMA user_version')[0]?.[0])
   }
 
-  /** A statement whose rows are objects. It is prepared once. */
-  statement(sql: string): StatementSync {
-    return this.#objectStatements.get(sql) ?? this.#prepare(sql, false)
+  /** A statement whose rows are objects, and are not verified. It is prepared once. */
+  statement(sql: string): Statement {
+    return this.#statements.get(sql) ?? this.#prepare(sql)
   }
 
   /** Returns the number of changed rows. */
@@ -104,19 +122,42 @@ export class Database implements Disposable {
 
   /** Returns rows as arrays, which take less time than objects. */
   rows(sql: string, values: readonly SQLInputValue[] = []): readonly Row[] {
-    const statement = this.#arrayStatements.get(sql) ?? this.#prepare(sql, true)
-    return statement.all(...values) as unknown as readonly Row[]
+    try {
+      const { statement, checksumAt } = this.#queries.get(sql) ?? this.#prepareQuery(sql)
+      const rows = statement.all(...values) as unknown as readonly Row[]
+      if (checksumAt > 0) for (const row of rows) requireSound(row, checksumAt)
+      return rows
+    } catch (error) {
+      throw this.explain(error)
+    }
   }
 
   /** Yields one row after the other, so that a caller can stop early. */
-  iterate(sql: string, values: readonly SQLInputValue[] = []): Iterable<Row> {
-    const statement = this.#arrayStatements.get(sql) ?? this.#prepare(sql, true)
-    return statement.iterate(...values) as unknown as Iterable<Row>
+  *iterate(sql: string, values: readonly SQLInputValue[] = []): Generator<Row> {
+    try {
+      const { statement, checksumAt } = this.#queries.get(sql) ?? this.#prepareQuery(sql)
+      for (const row of statement.iterate(...values) as unknown as Iterable<Row>) {
+        if (checksumAt > 0) requireSound(row, checksumAt)
+        yield row
+      }
+    } catch (error) {
+      throw this.explain(error)
+    }
+  }
+
+  /** For an error of `sqlite` or of a statement, and for one of `damage`. */
+  explain(error: unknown): unknown {
+    explain(this.#path, error)
+    return faultKindOf(error) === 'damaged' ? (this.onDamage?.(error as Error) ?? error) : error
   }
 
   /** Commits all changes of `work`, or none if it throws. Waits for other writers first. */
   transaction<Value>(work: () => Value): Value {
-    this.sqlite.exec('BEGIN IMMEDIATE')
+    try {
+      this.sqlite.exec('BEGIN IMMEDIATE')
+    } catch (error) {
+      throw this.explain(error)
+    }
     try {
       const value = work()
       this.sqlite.exec('COMMIT')
@@ -124,7 +165,7 @@ export class Database implements Disposable {
     } catch (error) {
       // SQLite ends the transaction by itself after some errors, such as a full disk.
       if (this.sqlite.isOpen && this.sqlite.isTransaction) this.sqlite.exec('ROLLBACK')
-      throw error
+      throw this.explain(error)
     }
   }
 
@@ -138,81 +179,71 @@ export class Database implements Disposable {
 
   /** Also releases the lock. May be called more than once. */
   [Symbol.dispose](): void {
-    this.#objectStatements.clear()
-    this.#arrayStatements.clear()
+    this.#statements.clear()
+    this.#queries.clear()
     if (this.sqlite.isOpen) this.sqlite.close()
     this.#lock?.[Symbol.dispose]()
   }
 
-  #prepare(sql: string, hasArrays: boolean): StatementSync {
-    const statement = this.sqlite.prepare(sql)
-    statement.setReturnArrays(hasArrays)
-    const known = hasArrays ? this.#arrayStatements : this.#objectStatements
-    known.set(sql, statement)
-    return statement
-  }
-
-  #migrate({ version, schema, fill, migrations, unknown }: DatabaseFormat): void {
-    const found = this.version
-    const step = found === 0 ? schema : migrations?.[found]
-    if (step !== undefined) {
-      this.transaction(() => {
-        // Another process may have done it while this one waited.
-        if (this.version !== found) return
-        this.sqlite.exec(`${step}; PRAGMA user_version = ${version}`)
-        if (found === 0) fill?.(this)
-      })
+  #prepare(sql: string): Statement {
+    const explained = <Value>(call: () => Value): Value => {
+      try {
+        return call()
+      } catch (error) {
+        throw this.explain(error)
+      }
     }
-    const reached = this.version
-    if (reached !== version)
-      throw unknown?.(reached) ?? new Error(`its format ${reached} is not known`)
+    const statement = explained(() => this.sqlite.prepare(sql))
+    const prepared: Statement = {
+      get: (...values) => explained(() => statement.get(...values)),
+      all: (...values) => explained(() => statement.all(...values)),
+      run: (...values) => explained(() => statement.run(...values)),
+    }
+    this.#statements.set(sql, prepared)
+    return prepared
+  }
+
+  #prepareQuery(sql: string): Query {
+    const statement = this.sqlite.prepare(sql, { returnArrays: true })
+    const query = {
+      statement,
+      checksumAt: statement.columns().findIndex(({ name }) => name === checksumName),
+    }
+    this.#queries.set(sql, query)
+    return query
+  }
+
+  /** The tables have to be in the file first, or a power failure could leave one that counts as emptied. */
+  #noteCreation(): void {
+    try {
+      const [[isBusy, pages, written] = []] = this.rows('PRAGMA wal_checkpoint(PASSIVE)')
+      if (isBusy === 0 && pages === written && statSync(this.#path).size > 0)
+        writeFileSync(this.#path + createdEnding, '', { mode: 0o600 })
+    } catch {
+      // The disk may be full, and the next opening tries again.
+    }
   }
 }
 
-/**
- * Creates the files of a database that others may read while one process writes. The lock is an
- * open transaction on a file of its own, which the system ends with the process. If another process
- * has the lock, this throws the error that `inUse` creates.
- */
-export function lockDatabase(
-  path: string,
-  inUse = (cause: unknown): Error => new Error('another process has it open', { cause }),
-  waitMs = 0,
-): Disposable {
-  makeDatabaseFile(path)
-  return lockBeside(path, inUse, waitMs)
+function connect(path: string, options: DatabaseOptions): DatabaseSync {
+  const { access, pragmas = '', pageBytes, busyMs = databaseBusyMs } = options
+  if (path !== ':memory:') {
+    requireStored(path)
+    // SQLite gives its additional files the permissions of this one.
+    makeDatabaseFile(path)
+  }
+  using undo = new DisposableStack()
+  const sqlite = undo.use(new DatabaseSync(path, { timeout: access === 'exclusive' ? 0 : busyMs }))
+  // These two take effect only before the log exists.
+  if (access === 'exclusive') sqlite.exec('PRAGMA locking_mode = EXCLUSIVE')
+  if (pageBytes !== undefined) sqlite.exec(`PRAGMA page_size = ${pageBytes}`)
+  sqlite.exec(`PRAGMA journal_mode = WAL; ${databaseSyncPragmas} ${pragmas}`)
+  defineChecksums(sqlite)
+  undo.move()
+  return sqlite
 }
 
-/** The same lock for a file or folder of any kind, which need not exist. */
-export function lockBeside(path: string, inUse: (cause: unknown) => Error, waitMs = 0): Disposable {
-  makeDatabaseFile(`${path}.lock`)
-  const lock = new DatabaseSync(`${path}.lock`, { timeout: waitMs })
-  try {
-    lock.exec('BEGIN EXCLUSIVE')
-    return lock
-  } catch (cause) {
-    lock.close()
-    throw inUse(cause)
-  }
-}
-
-/**
- * Reads a database on a disk that may be failing or read-only. SQLite writes beside a database even to
- * read it, so this reads a copy in `folder`, and deletes that.
- */
-export async function readDatabaseCopy<Value>(
-  path: string,
-  folder: string,
-  read: (database: Database) => Value | Promise<Value>,
-): Promise<Value> {
-  const scratch = await mkdtemp(join(folder, 'original-'))
-  try {
-    const copy = join(scratch, 'copy')
-    await copyFile(path, copy)
-    if (existsSync(`${path}-wal`)) await copyFile(`${path}-wal`, `${copy}-wal`)
-    using database = Database.read(copy)
-    return await read(database)
-  } finally {
-    await rm(scratch, { recursive: true, force: true })
-  }
+function requireSound(row: Row, checksumAt: number): void {
+  if (!matchesChecksum(row[checksumAt - 1], row[checksumAt]))
+    throw damage('a value does not match its checksum')
 }

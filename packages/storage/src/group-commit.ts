@@ -9,6 +9,7 @@
 // of the process. Only its sync waits a moment, to be shared with the next transaction.
 
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { explain } from './faults.ts'
 import { syncPatienceMs } from './limits.ts'
 import { LogFile } from './log-file.ts'
 
@@ -129,7 +130,7 @@ export class GroupCommit {
   }
 
   fail(cause: unknown): Error {
-    this.#failure ??= this.#parts.failed(cause)
+    this.#failure ??= this.#parts.failed(explain(this.#parts.path, cause))
     clearTimeout(this.#group?.patience)
     this.#group?.reject(this.#failure)
     this.#group?.begun?.resolve()

@@ -1,7 +1,7 @@
 // Locks that only tell other processes something, so that a failure to take one is no error.
 
 import { existsSync } from 'node:fs'
-import { lockBeside } from './database.ts'
+import { lockBeside } from './locks.ts'
 
 const sqliteBusy = 5
 

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { Database, type DatabaseOptions } from '../src/index.ts'
+import { Database, type DatabaseOptions, type Tables } from '../src/index.ts'
 
 const format = { version: 1, schema: 'CREATE TABLE item (n INTEGER)' }
 const shared: DatabaseOptions = { access: 'shared', format }
@@ -28,7 +28,7 @@ test('a new file is private, and has the log, pages and pragmas that were asked 
 
 test('an earlier format is migrated, and an unknown one is refused without keeping the lock', (t) => {
   const path = pathIn(t)
-  const fill = (database: Database) => database.run('INSERT INTO item VALUES (7)')
+  const fill = (database: Tables) => database.run('INSERT INTO item VALUES (7)')
   Database.open(path, { ...shared, format: { ...format, fill } })[Symbol.dispose]()
   const migrations = { 1: 'ALTER TABLE item ADD COLUMN m DEFAULT 8' }
   const later = {

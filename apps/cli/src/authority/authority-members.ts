@@ -13,7 +13,7 @@ const fileName = 'members.json'
 /** The files that a failed command removes from a new folder, so that it can be repeated. */
 export const registerFiles: readonly string[] = [
   fileName,
-  ...['', '-wal', '-shm'].map((end) => `register.sqlite${end}`),
+  ...['', '-wal', '-shm', '-created'].map((end) => `register.sqlite${end}`),
 ]
 
 interface Place {

@@ -30,16 +30,35 @@ export async function examineHome(settings: AgentSettings): Promise<HomeReport> 
   const nat = status && (await natOf(home).catch(() => undefined))
   const newestFileMs = files.length === 0 ? undefined : Math.max(...files.map((one) => one.mtimeMs))
   const folder = await examineFolder(home, files)
+  const damaged =
+    folder.state === 'fault' && files.length === 0 ? [] : await examineStores(settings)
   // A home that cannot be written is one fault, and the folder's advice is the better one.
   const isSaid = ({ check, figures }: Finding) =>
     folder.state === 'fault' && check === 'room' && figures === undefined
   const findings = [
     folder,
     ...(await examineFileSystem(home)),
+    ...damaged,
     finding,
-    ...lines.filter((line) => !isSaid(line)),
+    ...lines.filter(
+      (line) =>
+        !isSaid(line) && !(line.about === 'disk' && line.check === 'damaged' && damaged.length > 0),
+    ),
   ]
   return { findings, status, nat, newestFileMs }
+}
+
+async function examineStores({ home, configuration }: AgentSettings): Promise<readonly Finding[]> {
+  const { filesInUse } = await import('@myelin/node')
+  const { damagedFileLines } = await import('@myelin/node/stores')
+  const { elsewhere } = await filesInUse(home, { configuration, files: [] })
+  return await damagedFileLines(home, elsewhere.values()).catch((error) => [
+    {
+      about: 'disk',
+      state: 'warning',
+      says: `the files cannot be checked: ${describeError(error)}`,
+    },
+  ])
 }
 
 interface HomeFile {
@@ -65,6 +84,13 @@ async function examineFolder(home: string, files: readonly HomeFile[]): Promise<
   try {
     await access(home, constants.R_OK | constants.W_OK | constants.X_OK)
   } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EROFS')
+      return {
+        about,
+        state: 'fault',
+        says: `${home} is on a read-only file system`,
+        mend: 'mount it for writing; if the system has made it read-only, back up the agent to another disk first',
+      }
     const says = `you have no access to ${home} (${describeError(error)})`
     return { about, state: 'fault', says, mend: `sudo chown -R "$(id -un)" ${shellWord(home)}` }
   }

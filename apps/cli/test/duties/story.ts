@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
 import type { RemainingParts } from '@myelin/feature'
+import { requireDamageFound } from '@myelin/fixtures/duties/damaged-stores'
 import { filesIn, filesOf, isSaved, storesOf, strayFiles } from '@myelin/fixtures/duties/home-files'
 import { type Machine, until } from '@myelin/fixtures/duties/machine'
 import {
@@ -97,6 +98,7 @@ export class Story {
       until(async () => assert.deepEqual(await troubles(use, check), []))
     await this.#each('health', 'reports no trouble that is not there', isWell)
     await Promise.all(all.map((machine) => machine.kill()))
+    await this.#test.test('damage is found in every database', () => requireDamageFound(ann.home))
     const causes = this.#trials('health').map(([, { cause }]) => cause?.(this.#scene))
     const undoings = await Promise.all(causes)
     await ann.up()

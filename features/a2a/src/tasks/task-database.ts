@@ -5,7 +5,7 @@
 import { StreamResponse, Task, TaskPushNotificationConfig } from '@a2a-js/sdk'
 import { describeError, type Logger, silentLogger } from '@myelin/base'
 import { GatewayError } from '@myelin/gateway'
-import { Database } from '@myelin/storage'
+import { addChecksums, checksumOf, Database, matchesChecksum } from '@myelin/storage'
 import { lockWaitMs, pageBytesMax } from '../limits.ts'
 import { openStates, type TaskEvent, terminalStates } from './task-events.ts'
 import { readEvent, readHook, readTask } from './task-rows.ts'
@@ -26,6 +26,8 @@ const schema = `
     name TEXT PRIMARY KEY, task TEXT NOT NULL, value TEXT NOT NULL
   ) STRICT, WITHOUT ROWID;
 `
+
+const checksums = `${addChecksums('task', 'document')}; ${addChecksums('event', 'document')}`
 
 /** Who may see a task: the name of its caller and that of the agent that it asked. */
 export type TaskOwner = string
@@ -75,6 +77,9 @@ export interface TaskPage {
 /** The tables with rows of a task, and the columns that name it. */
 const taskColumns = { task: 'id', event: 'task', hook: 'task', mark: 'task' } as const
 
+const columnsOf =
+  "SELECT group_concat(name) AS names FROM pragma_table_info(?) WHERE name != 'checksum'"
+
 export class TaskDatabase implements Disposable {
   readonly #database: Database
   readonly #logger: Logger
@@ -100,12 +105,12 @@ export class TaskDatabase implements Disposable {
 
   get(id: string): StoredTask | undefined {
     const row = this.#get(
-      'SELECT owner, document, (SELECT max(number) FROM event WHERE task = id) AS last FROM task WHERE id = ?',
+      'SELECT owner, document, checksum, (SELECT max(number) FROM event WHERE task = id) AS last FROM task WHERE id = ?',
       id,
     )
     if (row === undefined) return undefined
     const document = row.document as string
-    const task = this.#read(id, () => readTask(id, document))
+    const task = this.#read(id, () => readTask(id, documentOf(row)))
     const bytes = Buffer.byteLength(document)
     return task && { owner: row.owner as string, task, last: row.last as number, bytes }
   }
@@ -117,15 +122,24 @@ export class TaskDatabase implements Disposable {
     const written = JSON.stringify(StreamResponse.toJSON({ payload: event }))
     return this.#database.transaction(() => {
       this.#run(
-        `INSERT INTO task VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE
-         SET state = excluded.state, changed = excluded.changed, document = excluded.document`,
-        ...[id, owner, contextId, status?.state ?? 0, status?.timestamp ?? '', document],
+        `INSERT INTO task VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (id) DO UPDATE
+         SET state = excluded.state, changed = excluded.changed, document = excluded.document, checksum = excluded.checksum`,
+        ...[
+          id,
+          owner,
+          contextId,
+          status?.state ?? 0,
+          status?.timestamp ?? '',
+          document,
+          checksumOf(document),
+        ],
       )
       const row = this.#get(
-        `INSERT INTO event SELECT ?1, coalesce(max(number), 0) + 1, ?2 FROM event WHERE task = ?1
+        `INSERT INTO event SELECT ?1, coalesce(max(number), 0) + 1, ?2, ?3 FROM event WHERE task = ?1
          RETURNING number`,
         id,
         written,
+        checksumOf(written),
       )
       return row?.number as number
     })
@@ -134,13 +148,13 @@ export class TaskDatabase implements Disposable {
   /** The events after a number, oldest first. */
   events(task: string, after: number, limit: number): StoredEvent[] {
     const rows = this.#all(
-      'SELECT number, document FROM event WHERE task = ? AND number > ? ORDER BY number LIMIT ?',
+      'SELECT number, document, checksum FROM event WHERE task = ? AND number > ? ORDER BY number LIMIT ?',
       ...[task, after, limit],
     )
     const read = () =>
       rows.map((row) => ({
         number: row.number as number,
-        event: readEvent(row.document as string),
+        event: readEvent(documentOf(row)),
       }))
     return this.#read(task, read) ?? []
   }
@@ -268,8 +282,14 @@ export class TaskDatabase implements Disposable {
     } catch (error) {
       this.#database.transaction(() => {
         for (const [table, column] of Object.entries(taskColumns)) {
-          this.#run(`CREATE TABLE IF NOT EXISTS damaged_${table} AS SELECT * FROM ${table} LIMIT 0`)
-          this.#run(`INSERT INTO damaged_${table} SELECT * FROM ${table} WHERE ${column} = ?`, task)
+          const { names } = this.#get(columnsOf, table) ?? {}
+          this.#run(
+            `CREATE TABLE IF NOT EXISTS damaged_${table} AS SELECT ${names} FROM ${table} LIMIT 0`,
+          )
+          this.#run(
+            `INSERT INTO damaged_${table} SELECT ${names} FROM ${table} WHERE ${column} = ?`,
+            task,
+          )
           this.#run(`DELETE FROM ${table} WHERE ${column} = ?`, task)
         }
       })
@@ -291,9 +311,14 @@ export class TaskDatabase implements Disposable {
   }
 }
 
+function documentOf({ document, checksum }: Record<string, unknown>): string {
+  if (!matchesChecksum(document, checksum)) throw new Error('it does not match its checksum')
+  return document as string
+}
+
 function open(path: string): Database {
   const unknown = (found: number): GatewayError => {
-    const message = `${path} has the format ${found}, which this version cannot read; move the file away`
+    const message = `${path} has the format ${found}, which only a later version reads`
     return new GatewayError('GATEWAY_TASKS', message, { kind: 'fatal' })
   }
   const inUse = (cause: unknown): GatewayError => {
@@ -302,7 +327,7 @@ function open(path: string): Database {
   }
   return Database.open(path, {
     access: 'one-writer',
-    format: { version: 1, schema, unknown },
+    format: { version: 2, schema: schema + checksums, migrations: { 1: checksums }, unknown },
     lockWaitMs,
     inUse,
   })

@@ -8,16 +8,18 @@
 // itself.
 
 import { closeSync, openSync } from 'node:fs'
-import { crc32 } from 'node:zlib'
 import { describeError, type Logger, silentLogger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import {
+  checksumOf,
   Database,
   DatabasePlace,
   lockDatabase,
+  openRepairing,
   requireInPlace,
   requireRoom,
   syncInThread,
+  verifyTrees,
 } from '@myelin/storage'
 import type { BundleId, BundleStore, KeptBundle, KnownBundle, StoreChanges } from '../node/ports.ts'
 
@@ -72,7 +74,11 @@ export class BundleDatabase implements BundleStore, Disposable {
     let lock: Disposable | undefined
     try {
       lock = lockDatabase(path)
-      return new BundleDatabase(path, { lock, open: new OpenDatabase(path), logger })
+      return new BundleDatabase(path, {
+        lock,
+        open: openRepairing(() => new OpenDatabase(path)),
+        logger,
+      })
     } catch (cause) {
       lock?.[Symbol.dispose]()
       throw bundlesError(`cannot open the bundle store ${path}`, cause)
@@ -100,14 +106,13 @@ export class BundleDatabase implements BundleStore, Disposable {
 
   *kept(): Generator<KeptBundle> {
     // Numbers are read as floating point, because Node.js throws for an integer above 2^53.
-    const columns = 'id, bytes, origin, checksum + 0.0 AS checksum, arrived_ms + 0.0 AS arrived_ms'
-    const query = `SELECT ${columns}, copies + 0.0 AS copies FROM kept ORDER BY number`
+    const query = `SELECT id, bytes, origin, checksum + 0.0, arrived_ms + 0.0, copies + 0.0 FROM kept ORDER BY number`
     const damaged: BundleId[] = []
-    for (const row of this.#open.database.sqlite.prepare(query).iterate()) {
-      const { id, bytes, checksum, arrived_ms, copies, origin } = row as unknown as KeptRow
-      const isCounted = [arrived_ms, copies].every(Number.isSafeInteger)
-      if (crc32(bytes) !== checksum || !isCounted) damaged.push(id)
-      else yield { id, bytes, arrivedMs: arrived_ms, copies, from: origin }
+    for (const row of this.#open.database.iterate(query)) {
+      const [id, bytes, origin, checksum, arrivedMs, copies] = row as KeptRow
+      const isCounted = [arrivedMs, copies].every(Number.isSafeInteger)
+      if (checksumOf(bytes) !== checksum || !isCounted) damaged.push(id)
+      else yield { id, bytes, arrivedMs, copies, from: origin }
     }
     for (const id of damaged) this.#setAside(id)
   }
@@ -122,7 +127,7 @@ export class BundleDatabase implements BundleStore, Disposable {
   read(id: BundleId): Uint8Array | undefined {
     const { bytes, checksum } = this.#open.database.statement(readKept).get(id) ?? {}
     if (!(bytes instanceof Uint8Array)) return undefined
-    if (crc32(bytes) === checksum) return bytes
+    if (checksumOf(bytes) === checksum) return bytes
     this.#setAside(id)
     return undefined
   }
@@ -168,18 +173,19 @@ class OpenDatabase implements Disposable {
     const pragmas = 'PRAGMA synchronous = NORMAL'
     this.database = Database.open(path, {
       access: 'shared',
-      format: { version: 1, schema },
+      format: { version: 1, schema, items: ['kept'] },
       pragmas,
     })
     this.#path = path
     try {
       // A file that lacks a table is refused here, not at its first use.
       for (const sql of [keepKept, know]) this.database.statement(sql)
+      verifyTrees(this.database.sqlite, 'quick')
       this.#place = new DatabasePlace(path)
       this.#log = openSync(`${path}-wal`, 'r+')
     } catch (error) {
       this.database[Symbol.dispose]()
-      throw error
+      throw this.database.explain(error)
     }
   }
 
@@ -215,7 +221,7 @@ class OpenDatabase implements Disposable {
   #apply({ keep, copies, drop, forget }: StoreChanges): void {
     const { database } = this
     for (const { id, bytes, arrivedMs, copies: count, from } of keep)
-      database.run(keepKept, [id, bytes, crc32(bytes), Math.floor(arrivedMs), count, from])
+      database.run(keepKept, [id, bytes, checksumOf(bytes), Math.floor(arrivedMs), count, from])
     for (const { id, copies: count } of copies)
       database.run('UPDATE kept SET copies = ? WHERE id = ?', [count, id])
     for (const { id, untilMs } of drop) {
@@ -226,14 +232,14 @@ class OpenDatabase implements Disposable {
   }
 }
 
-interface KeptRow {
-  readonly id: BundleId
-  readonly bytes: Uint8Array
-  readonly checksum: number
-  readonly arrived_ms: number
-  readonly copies: number
-  readonly origin: KeptBundle['from']
-}
+type KeptRow = readonly [
+  id: BundleId,
+  bytes: Uint8Array,
+  origin: KeptBundle['from'],
+  checksum: number,
+  arrivedMs: number,
+  copies: number,
+]
 
 function bundlesError(text: string, cause: unknown): NodeError {
   const reason = describeError(cause)

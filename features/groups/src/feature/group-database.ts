@@ -9,12 +9,14 @@
 import { existsSync } from 'node:fs'
 import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
-import { Database, DatabasePlace, requireRoom } from '@myelin/storage'
+import { addChecksums, checksumOf, Database, DatabasePlace, requireRoom } from '@myelin/storage'
 import type { GroupStore } from '../ports.ts'
 
 const schema = `
   CREATE TABLE records (key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
 `
+const checksums = addChecksums('records', 'value')
+const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 /**
  * Number of log pages after which the log is written back and truncated, so that old keys do not
@@ -54,11 +56,7 @@ export class GroupDatabase implements GroupStore, Disposable {
     try {
       return new GroupDatabase(path, parts)
     } catch (cause) {
-      const reason = describeError(cause).replace(
-        'database is locked',
-        'another process has them open; use them through that agent, or stop it',
-      )
-      const message = `cannot open the groups in ${path}: ${reason}`
+      const message = `cannot open the groups in ${path}: ${describeError(cause)}`
       throw new NodeError('NODE_GROUPS', message, { kind: 'recoverable', cause })
     }
   }
@@ -161,8 +159,12 @@ class OpenRecords implements Disposable {
       PRAGMA wal_autocheckpoint = ${logPagesMax}`
     this.#database = Database.open(path, {
       access: 'exclusive',
-      format: { version: 1, schema },
+      format,
       pragmas,
+      inUse: (cause) =>
+        new Error('another process has them open; use them through that agent, or stop it', {
+          cause,
+        }),
     })
     try {
       this.#database.checkpoint()
@@ -174,17 +176,22 @@ class OpenRecords implements Disposable {
   }
 
   read(prefix: string): readonly (readonly [string, Uint8Array])[] {
-    const rows = this.#database
-      .statement('SELECT key, value FROM records WHERE substr(key, 1, ?) = ? ORDER BY key')
-      .all(prefix.length, prefix)
-    return rows.map(({ key, value }) => [String(key), value as Uint8Array])
+    const sql = 'SELECT key, value, checksum FROM records WHERE substr(key, 1, ?) = ? ORDER BY key'
+    return this.#database
+      .rows(sql, [prefix.length, prefix])
+      .map(([key, value]) => [String(key), value as Uint8Array])
   }
 
   commit(changes: Changes): void {
     this.#database.transaction(() => {
       for (const [key, value] of changes) {
         if (value === undefined) this.#database.run('DELETE FROM records WHERE key = ?', [key])
-        else this.#database.run('INSERT OR REPLACE INTO records VALUES (?, ?)', [key, value])
+        else
+          this.#database.run('INSERT OR REPLACE INTO records VALUES (?, ?, ?)', [
+            key,
+            value,
+            checksumOf(value),
+          ])
       }
     })
     this.#place.require()

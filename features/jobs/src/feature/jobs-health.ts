@@ -3,6 +3,7 @@
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { adviceOn } from '@myelin/storage'
 import type { JobStatus } from '../backend.ts'
 import type { Keeper } from '../keeper/keeper.ts'
 import { deletionAdvice } from '../keeper/reopening-store.ts'
@@ -38,8 +39,7 @@ export function jobsHealth(
 
 function* keeperHealth(keeper: Keeper, { bytesMax }: HealthParts): Generator<HealthLine> {
   if (keeper.failure !== undefined) {
-    const mend =
-      'make room on the disk of the home, or repair it; the queues then go on by themselves'
+    const mend = adviceOn(keeper.failure) ?? 'read the log of the agent'
     return yield { check: 'store', state: 'fault', says: describeError(keeper.failure), mend }
   }
   if (keeper.usedBytes >= fullShare * bytesMax)

@@ -69,7 +69,7 @@ async function carryOver(rows: JobRows, original: JobRows): Promise<Carried> {
   // A parent comes before its children.
   for (const later of original.all()) {
     const saved = rows.find(later.id)
-    if (!isTaken(rows, saved, later)) continue
+    if (original.values.hasLost(later.seq) || !isTaken(rows, saved, later)) continue
     needsConfirmation ||= !isEnd(later.state) && goesOnDifferently(saved, later)
     rows.takeOver(requeued(rows, saved, later), { saved, from: original })
     if (later.journal?.ordering !== undefined) ordered.push(later.id)

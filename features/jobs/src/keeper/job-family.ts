@@ -70,7 +70,9 @@ function startChild(
   try {
     admit()
     const known = states.find(order.id)
-    if (known === undefined) states.add(order, parent.submitter, link)
+    const isLost = known !== undefined && states.rows.values.hasLost(known.seq)
+    if (isLost) states.delete(known)
+    if (known === undefined || isLost) states.add(order, parent.submitter, link)
     else states.restartChild(known, link)
   } catch (fault) {
     if (!hasCode(fault, 'JOB_FORBIDDEN', 'JOB_FULL')) throw fault

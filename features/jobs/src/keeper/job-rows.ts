@@ -11,6 +11,7 @@ import { type JobFilter, type JobState, jobStates } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
 import { EarlyLeases } from './early-leases.ts'
 import type { JobEntry } from './job-entry.ts'
+import { dueToFail } from './job-repair.ts'
 import { changingOf, entryOf, format, insert, update } from './job-schema.ts'
 import { JobValues } from './job-values.ts'
 import { NameRows } from './name-rows.ts'
@@ -51,7 +52,7 @@ export class JobRows {
       },
       blocking: () => this.early.release(),
       failed: (cause: unknown) => {
-        const error = storeError('written', path, cause)
+        const error = storeError('used', path, cause)
         failed(error)
         return error
       },
@@ -181,6 +182,11 @@ export class JobRows {
 
   due(nowMs: number, limit: number): readonly JobEntry[] {
     return this.#entries('SELECT * FROM job WHERE due <= ? ORDER BY due LIMIT ?', [nowMs, limit])
+  }
+
+  /** The jobs that cannot go on after a repair of the file. */
+  damaged(): readonly JobEntry[] {
+    return this.#entries('SELECT * FROM job WHERE due = ?', [dueToFail])
   }
 
   /** Those of the jobs with a key, and of children. */

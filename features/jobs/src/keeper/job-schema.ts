@@ -1,11 +1,12 @@
 // The format of `jobs.sqlite`, and a job as one of its rows.
 
 import type { SQLInputValue } from 'node:sqlite'
-import type { Row } from '@myelin/storage'
+import { addChecksums, checksumOf, type DatabaseFormat, type Row } from '@myelin/storage'
 import { jobStates, type Position } from '../backend.ts'
 import { journalLane } from '../limits.ts'
 import { type JobEntry, versionedLane } from './job-entry.ts'
-import { journalSchema, valuesSchema } from './job-values.ts'
+import { lostSchema, reconcileJobs, valueTables } from './job-repair.ts'
+import { countParts, journalSchema, valuesSchema } from './job-values.ts'
 import { namesSchema } from './name-rows.ts'
 import { limitsSchema } from './queue-limits.ts'
 
@@ -14,6 +15,18 @@ const additions = `
   CREATE INDEX job_turn ON job (queue, waiting_lane, priority DESC) WHERE state = 0;
   CREATE INDEX job_age ON job (state, queue);
   CREATE TABLE paused (queue TEXT PRIMARY KEY) WITHOUT ROWID`
+
+/** What format 5 has added. */
+const checksums = Object.entries({
+  job: 'journal',
+  input: 'value',
+  checkpoint: 'value',
+  result: 'value',
+  part: 'parts',
+  journal: 'data',
+  name: 'labels',
+  rate: 'recent',
+}).reduce((sql, [table, column]) => `${sql}; ${addChecksums(table, column)}`, lostSchema)
 
 const schema = `
   CREATE TABLE job (
@@ -32,7 +45,8 @@ const schema = `
   ${valuesSchema};
   ${journalSchema};
   ${limitsSchema};
-  ${namesSchema}`
+  ${namesSchema};
+  ${checksums}`
 
 const fromFormat1 = `
   ALTER TABLE job ADD COLUMN waiting_lane INTEGER;
@@ -49,24 +63,23 @@ const fromFormat3 = `${namesSchema};
     AND (journal ->> 'steps' > 0 OR journal ->> 'length' >
       iif(json_array_length(journal, '$.children') > 0, 1, 2) * (journal ->> 'messages'))`
 
-export const format = {
-  version: 4,
+export const format: DatabaseFormat = {
+  version: 5,
   schema,
-  migrations: {
-    1: `${fromFormat1}; ${fromFormat2}; ${fromFormat3}`,
-    2: `${fromFormat2}; ${fromFormat3}`,
-    3: fromFormat3,
-  },
-  unknown: (found: number): Error => new Error(`its format ${found} is that of a newer Myelin`),
+  migrations: { 1: fromFormat1, 2: fromFormat2, 3: fromFormat3, 4: checksums },
+  unknown: (found) => new Error(`its format ${found} is that of a newer Myelin`),
+  items: [...valueTables, 'tally'],
+  reconcile: (database) => reconcileJobs(database, countParts),
 }
 
-export const insert = `INSERT INTO job VALUES (${Array(28).fill('?').join()})`
+export const insert = `INSERT INTO job VALUES (${Array(29).fill('?').join()})`
 export const update = `UPDATE job SET state = ?, due = ?, attempt = ?, fence = ?, serial = ?, worker = ?, started = ?,
   ended = ?, error = ?, parts = ?, part_bytes = ?, marks = ?, checkpoint_at = ?, waiting_lane = ?, history = ?,
-  journal = ? WHERE seq = ?`
+  journal = ?, checksum = ? WHERE seq = ?`
 
 export function changingOf(entry: JobEntry): readonly SQLInputValue[] {
   const { state, dueMs, attempt, fence, serial, worker, startedMs, endedMs, error, marks } = entry
+  const journal = entry.journal === undefined ? null : JSON.stringify(entry.journal)
   return [
     jobStates.indexOf(state),
     dueMs ?? null,
@@ -83,7 +96,8 @@ export function changingOf(entry: JobEntry): readonly SQLInputValue[] {
     entry.checkpointAt ?? null,
     versionedLane(entry),
     entry.history === undefined ? null : JSON.stringify(entry.history),
-    entry.journal === undefined ? null : JSON.stringify(entry.journal),
+    journal,
+    checksumOf(journal),
   ]
 }
 

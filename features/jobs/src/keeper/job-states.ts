@@ -246,7 +246,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
       nowMs: this.#nowMs,
     })
     const isSuspect = outcome === 'lost' && delayMs === undefined && history.losses > 1
-    const hint = `; the job has lost ${history.losses} workers, so it probably crashes or blocks them`
+    const hint = `; the job has lost ${history.losses} workers: it crashes or blocks them, or each was killed`
     entry.error = isSuspect
       ? reason.slice(0, reasonLengthMax - hint.length).toWellFormed() + hint
       : reason

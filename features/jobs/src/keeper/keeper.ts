@@ -65,6 +65,8 @@ export interface KeeperParts extends KeyRights {
   waits(queue: string): void
 }
 
+const damagedJob = "damage in the keeper's file has destroyed a part of the job"
+
 export class Keeper {
   readonly journals: JournalCalls
   readonly #parts: KeeperParts
@@ -176,6 +178,7 @@ export class Keeper {
       const entry = findFor(states, caller, id)
       if (step !== 'status' && !mayChange(caller, entry)) requireManager(caller, entry.queue)
       if (step === 'cancel') cancelFamily(states, entry, { isOfUser: true })
+      if (step === 'retry') states.rows.values.requireWhole(entry.seq)
       if (step === 'retry') states.retry(entry, from)
       return statusFor(caller, this.#statusOf(entry))
     })
@@ -418,7 +421,13 @@ export class Keeper {
   }
 
   #load(isStart: boolean): void {
-    this.#store.tryTo((states) => this.#leases.load(states, { isStart }))
+    this.#store.tryTo((states) => {
+      this.#leases.load(states, { isStart })
+      for (const { id } of states.rows.damaged()) {
+        const entry = states.find(id) as JobEntry
+        if (!isEnd(entry.state)) states.fail(entry, { outcome: 'refused', reason: damagedJob })
+      }
+    })
     this.#sweep.at(0)
     this.#wakeReaders()
   }

@@ -1,6 +1,6 @@
 // The idempotency keys and the labels of a keeper's jobs. A job without them has no row.
 
-import type { Database } from '@myelin/storage'
+import { checksumOf, type Database } from '@myelin/storage'
 import { jobStates } from '../backend.ts'
 import {
   hasNames,
@@ -47,12 +47,13 @@ export class NameRows {
   /** A job keeps the names that it has. */
   put(seq: number, names: JobNames): void {
     const { idempotencyKey = null, labels } = names
-    const row = [seq, indexedWords(names), idempotencyKey, labels ? JSON.stringify(labels) : null]
-    this.#write('INSERT OR IGNORE INTO name VALUES (?, ?, ?, ?)', row)
+    const text = labels ? JSON.stringify(labels) : null
+    const row = [seq, indexedWords(names), idempotencyKey, text, checksumOf(text)]
+    this.#write('INSERT OR IGNORE INTO name VALUES (?, ?, ?, ?, ?)', row)
   }
 
   of(seq: number): JobNames {
-    const sql = 'SELECT key, labels FROM name WHERE seq = ?'
+    const sql = 'SELECT key, labels, checksum FROM name WHERE seq = ?'
     const [[key, labels] = []] = this.#database.rows(sql, [seq]) as (string | null)[][]
     return { idempotencyKey: key ?? undefined, labels: labels ? JSON.parse(labels) : undefined }
   }

@@ -1,6 +1,6 @@
 // What limits whole queues at a keeper: their rate windows, and the list of jobs for each ordering key.
 
-import type { Database } from '@myelin/storage'
+import { checksumOf, type Database } from '@myelin/storage'
 import type { RateWindow } from '../rate-window.ts'
 import type { Write } from './job-values.ts'
 
@@ -17,7 +17,7 @@ export class QueueLimits {
   constructor(database: Database, write: Write) {
     this.#database = database
     this.#write = write
-    for (const [queue, window] of database.rows('SELECT queue, recent FROM rate'))
+    for (const [queue, window] of database.rows('SELECT queue, recent, checksum FROM rate'))
       this.rates.set(String(queue), JSON.parse(String(window)))
   }
 
@@ -26,7 +26,8 @@ export class QueueLimits {
       this.#write('DELETE FROM rate WHERE queue = ?', [queue])
       this.rates.delete(queue)
     } else {
-      this.#write('REPLACE INTO rate VALUES (?, ?)', [queue, JSON.stringify(window)])
+      const text = JSON.stringify(window)
+      this.#write('REPLACE INTO rate VALUES (?, ?, ?)', [queue, text, checksumOf(text)])
       this.rates.set(queue, window)
     }
   }

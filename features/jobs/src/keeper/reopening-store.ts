@@ -3,6 +3,7 @@
 
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import { openRepairing } from '@myelin/storage'
 import { closed, JobError, jobError } from '../errors.ts'
 import { lentMemoryBytesMax } from '../limits.ts'
 import { JobRows } from './job-rows.ts'
@@ -42,7 +43,7 @@ export class ReopeningStore {
   /** Throws `JOB_STORE`. */
   constructor(parts: StoreParts) {
     this.#parts = parts
-    this.#states = this.#open()
+    this.#states = openRepairing(() => this.#open())
   }
 
   get usedBytes(): number {

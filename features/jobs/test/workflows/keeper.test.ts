@@ -36,13 +36,15 @@ test('a job in a file of an earlier format takes steps and messages', slow, asyn
   const toFormat1 = `${toFormat2}; DROP INDEX job_turn; DROP INDEX job_age; DROP TABLE paused;
     ALTER TABLE job DROP waiting_lane; ALTER TABLE job DROP history;
     CREATE INDEX job_turn ON job (state, queue); PRAGMA user_version = 1`
-  for (const sql of [toFormat1, toFormat2, toFormat3]) {
+  for (const sql of [toFormat1, toFormat2, toFormat3, 'PRAGMA user_version = 4']) {
     const { bootAtHome, folder } = scene(t)
     const before = await bootAtHome('solo')
     const { id } = await before.jobs.submit('q', 7)
     await before.close()
     const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
-    file.exec(sql)
+    for (const table of ['job', 'input', 'checkpoint', 'result', 'part', 'journal', 'name', 'rate'])
+      file.exec(`ALTER TABLE ${table} DROP COLUMN checksum`)
+    file.exec(`DROP TABLE lost; ${sql}`)
     file.close()
     const { jobs } = await bootAtHome('solo')
     jobs.work('q', ({ receive, step, input }) => receive('go').then(() => step('a', () => input)))
@@ -88,6 +90,7 @@ test('an approval that was written into the store does not count', slow, async (
     )
     const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
     file.exec(sql.replace('SIGNED', Buffer.from(data).toString('hex')))
+    file.exec('UPDATE journal SET checksum = NULL; UPDATE input SET checksum = NULL')
     file.close()
     const { jobs } = await bootAtHome('solo')
     jobs.work('q', approveTwice)
@@ -108,7 +111,7 @@ test('a store that shows another question gets no answer to the true one', slow,
   const question = encodeValue('question', '10 euros')
   const { data } = noteEntry('ask', 'pay', { type: 'pay', question, from: undefined })
   const file = new DatabaseSync(join(folder, 'solo', 'jobs.sqlite'))
-  file.prepare('UPDATE journal SET data = ?').run(data)
+  file.prepare('UPDATE journal SET data = ?, checksum = NULL').run(data)
   file.close()
   const { jobs } = await bootAtHome('solo')
   const job = await jobs.get(id)

@@ -10,6 +10,7 @@ import { checkOptions, topicError } from '../errors.ts'
 import * as limits from '../limits.ts'
 import { type Contents, includes, type LogEntry, type LogReader, type Start } from '../log.ts'
 import { ReaderRows } from '../reader-rows.ts'
+import { reopeningReader } from '../reopening-reader.ts'
 import { ownPrefix, type RetainedList, type Retention } from '../retained-list.ts'
 import {
   forgetRules,
@@ -131,10 +132,10 @@ export class RunningTopics implements RetainedTopics, AllDuties {
       typeof after === 'number'
         ? { cursor: whole('after', after, 0, Number.MAX_SAFE_INTEGER), timeMs: 0 }
         : (after ?? 'oldest')
-    return await (await this.#consumerOf(topic, options)).open(
-      { ...options, start, program },
-      present,
-    )
+    const open = async () =>
+      await (await this.#consumerOf(topic, options)).open({ ...options, start, program }, present)
+    const { clock, fabric } = this.#host
+    return await reopeningReader({ clock, closeSignal: fabric.closeSignal, open })
   }
 
   async retained(): Promise<RetainedOverview> {

@@ -2,6 +2,7 @@
 
 import type { Clock } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
+import { adviceOn } from '@myelin/storage'
 import type { Broker } from '../brokers/broker.ts'
 import { gapWarningMs } from '../limits.ts'
 import { ReaderRows } from '../reader-rows.ts'
@@ -18,7 +19,7 @@ interface Parts {
 
 export function topicsHealth({ store, retained, broker, clock }: Parts): readonly HealthLine[] {
   if (store.failure !== undefined) {
-    const hint = 'check the disk of the home; the next call opens the store again'
+    const hint = adviceOn(store.failure) ?? 'read the log of the agent'
     return [{ check: 'store', state: 'fault', says: store.failure.message, mend: hint }]
   }
   if (!store.exists) return []

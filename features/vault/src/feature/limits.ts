@@ -28,3 +28,6 @@ export const droppedLogMs = 500
 export const contentWaitMs = 10_000
 
 assert(offersOfPeerMax * 2 <= offersMax, 'one peer must leave room for others')
+
+/** How long after a failed write the file of a vault is opened again. */
+export const reopenMs = 500

@@ -1,9 +1,7 @@
 // What can be said of the vaults of an agent that is not running. Permits are not encrypted.
 
-import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { utf8Decode } from '@myelin/base'
 import type { FeatureHealth, HealthLine } from '@myelin/feature'
 import { type AgentId, agentIdOf } from '@myelin/identity'
@@ -25,17 +23,14 @@ export async function examineVaults(home: string): Promise<readonly FeatureHealt
     try {
       return linesOf(id, join(folder, `${id}.sqlite`)).map((line) => ({ ...line, about: 'vault' }))
     } catch {
-      // The agent reports a damaged file, with what to do, when it starts.
+      // The check of all files reports a damaged one.
       return []
     }
   })
 }
 
 function linesOf(id: string, path: string): readonly HealthLine[] {
-  const url = pathToFileURL(path)
-  // Otherwise SQLite would leave files beside it, which may belong to another user.
-  if (!existsSync(`${path}-wal`)) url.searchParams.set('immutable', '1')
-  using database = Database.read(url)
+  using database = Database.inspect(path)
   const text = (name: string): string => {
     const [row] = database.rows('SELECT value FROM record WHERE name = ?', [name])
     return utf8Decode(row?.[0] as Uint8Array) ?? ''

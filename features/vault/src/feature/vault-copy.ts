@@ -9,7 +9,7 @@ import type { AgentId } from '@myelin/identity'
 import type { VaultStore } from '../ports.ts'
 import { Exchange } from '../sync/exchange.ts'
 import { encodeInvitation } from '../sync/invitation.ts'
-import type { Vault, VaultNews } from '../vault.ts'
+import type { VaultNews } from '../vault.ts'
 import { Erasing } from './erasing.ts'
 import { contentWaitMs, droppedLogMs } from './limits.ts'
 import { invitationType } from './names.ts'
@@ -34,19 +34,20 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   readonly id: string
   readonly name: string
   readonly founder: AgentId
-  readonly vault: Vault
-  readonly exchange: Exchange
-  readonly store: VaultStore
-  readonly progress: VaultProgress
+  readonly vault: SharedVault
+  exchange!: Exchange
+  store!: VaultStore
+  progress!: VaultProgress
   holdsName = false
   /** The batches that the last check could not repair. */
   damaged = 0
   /** When the copy was opened, or got its first other member after that. */
   sharedMs: number
   readonly #parts: VaultCopyParts
-  readonly #file: VaultFile
-  readonly #network: AgentNetwork
-  readonly #erasing: Erasing
+  readonly #restoreMark: string | undefined
+  #file!: VaultFile
+  #network!: AgentNetwork
+  #erasing!: Erasing
   /** Calls that wait for the first content. */
   readonly #waiting = new Set<() => void>()
   /** What the log has said of dropped changes. */
@@ -56,6 +57,36 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
   #isClosed = false
 
   constructor(parts: VaultCopyParts, file: VaultFile, store: VaultStore, restoreMark?: string) {
+    this.#parts = parts
+    this.#restoreMark = restoreMark
+    this.sharedMs = parts.clock.wallMs()
+    this.name = file.name
+    this.founder = file.founder
+    this.vault = this.#load(file, store, undefined)
+    this.id = this.vault.id
+    this.vault.watch((news) => this.#inviteAll(news))
+    this.vault.watch((news) => this.#reportDropped(news))
+  }
+
+  /** After a failed write, goes on from what the disk has. It may be called again if `open` throws. */
+  async reopen(open: () => VaultStore): Promise<void> {
+    this.#erasing[Symbol.dispose]()
+    await this.exchange[Symbol.asyncDispose]().catch(() => {})
+    await this.store.close().catch(() => {})
+    if (this.#isClosed) return
+    const store = open()
+    try {
+      this.#load(this.#parts.files.read(store) as VaultFile, store, this.vault)
+    } catch (error) {
+      await store.close()
+      throw error
+    }
+    void this.meetConnected()
+    this.exchange.askByMail()
+  }
+
+  #load(file: VaultFile, store: VaultStore, known: SharedVault | undefined): SharedVault {
+    const parts = this.#parts
     const { agent, home, files, clock, random, logger } = parts
     const { id, founder, inviter, keys } = file
     const signer = {
@@ -70,7 +101,9 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const shared = { store, keys, clock, random, keepKeys }
     const watcherFailed = (error: unknown) =>
       logger.log('error', 'vault-watcher-failed', { vault: vault.id, ...exceptionFields(error) })
-    const vault: Vault = new SharedVault({ ...shared, id, founder, inviter, signer, watcherFailed })
+    const given = { ...shared, id, founder, inviter, signer, watcherFailed }
+    const vault: SharedVault = known ?? new SharedVault(given)
+    if (known !== undefined) SharedVault.load(known, given)
     const network = new AgentNetwork(agent, parts.peers, () => this.exchange.mailLeft())
     this.#network = network
     const own = { ...shared, self: agent.id, logger }
@@ -78,7 +111,7 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     const progress = new VaultProgress({
       ...own,
       owners: () => vault.owners(),
-      restoreMark,
+      restoreMark: this.#restoreMark,
       members,
       resumed: () => {
         void this.meetConnected()
@@ -95,16 +128,9 @@ export class VaultCopy implements NameHolder, AsyncDisposable {
     })
     this.#erasing = new Erasing({ ...own, vault })
     this.progress = progress
-    this.sharedMs = clock.wallMs()
-    this.#parts = parts
     this.#file = file
-    this.id = vault.id
-    this.name = file.name
-    this.founder = founder
-    this.vault = vault
     this.store = store
-    vault.watch((news) => this.#inviteAll(news))
-    vault.watch((news) => this.#reportDropped(news))
+    return vault
   }
 
   /** Makes this copy and that of a peer equal, if the peer may have one. */

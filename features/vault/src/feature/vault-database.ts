@@ -1,10 +1,20 @@
 // A vault in SQLite: the batches of all writers, and where the newest change of each entry is.
 // Contents stay encrypted as they travelled.
 
-import type { StatementSync } from 'node:sqlite'
 import { describeError, utf8Decode, utf8Encode } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
-import { Database, GroupCommit, leaveMark, type Row, readMark } from '@myelin/storage'
+import {
+  checksumOf,
+  Database,
+  explain,
+  GroupCommit,
+  leaveMark,
+  openRepairing,
+  type Row,
+  readMark,
+  type Statement,
+} from '@myelin/storage'
+import { VaultError } from '../errors.ts'
 import type {
   Cell,
   JournalStep,
@@ -15,7 +25,7 @@ import type {
   StoredNote,
   VaultStore,
 } from '../ports.ts'
-import { vaultFormat } from './vault-format.ts'
+import { sizeRecord, vaultFormat } from './vault-format.ts'
 
 const markRecord = 'place'
 const freeShareMax = 0.1
@@ -37,8 +47,12 @@ export class VaultDatabase implements VaultStore {
   readonly #commits: GroupCommit
   /** Whether the file is a copy of the one that this agent wrote last. */
   readonly isCopy: boolean
+  /** After it, the file has to be opened again. */
+  failure: Error | undefined
+  /** The positions of the batches that a read has found damaged. */
+  #damaged: readonly number[] = []
   /** By far the most frequent statement. */
-  #keepCell: StatementSync | undefined
+  #keepCell: Statement | undefined
   #size: number
   /** Undefined until it is asked for. It stays true when the last update goes. */
   #hasUpdates: boolean | undefined
@@ -49,10 +63,12 @@ export class VaultDatabase implements VaultStore {
   #last: StoredBatch | undefined
   #closing: Promise<void> | undefined
 
-  private constructor(path: string, database: Database) {
+  private constructor(path: string, database: Database, failed: () => void) {
     this.#database = database
     database.checkpoint()
-    this.#size = Number(this.#database.rows('SELECT max(place) FROM batch')[0]?.[0] ?? 0)
+    const sizes =
+      'SELECT max(batch.place) FROM batch UNION ALL SELECT value + 0 FROM record WHERE name = ?'
+    this.#size = Math.max(...database.rows(sizes, [sizeRecord]).flat().map(Number))
     const mark = `${path}-place`
     const known = this.record(markRecord)
     this.isCopy = known !== undefined && utf8Decode(known) !== readMark(mark)
@@ -62,12 +78,21 @@ export class VaultDatabase implements VaultStore {
       path,
       flush: () => this.#writeEnds(),
       committed: () => () => {},
-      failed: (cause) => vaultError(`the vault ${path} cannot be written`, cause),
+      failed: (cause) => {
+        this.failure = vaultError(`the vault ${path} cannot be used`, cause)
+        failed()
+        return this.failure
+      },
     })
+    database.onDamage = (error) => this.#commits.fail(error)
   }
 
   /** Throws `NODE_VAULT`. */
-  static open(path: string): VaultDatabase {
+  static open(path: string, failed: () => void = () => {}): VaultDatabase {
+    return openRepairing(() => VaultDatabase.#open(path, failed))
+  }
+
+  static #open(path: string, failed: () => void): VaultDatabase {
     let database: Database | undefined
     try {
       database = Database.open(path, {
@@ -78,10 +103,10 @@ export class VaultDatabase implements VaultStore {
         pragmas: `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 8000;
           PRAGMA cache_size = -65536; PRAGMA secure_delete = ON`,
       })
-      return new VaultDatabase(path, database)
+      return new VaultDatabase(path, database, failed)
     } catch (cause) {
       database?.[Symbol.dispose]()
-      throw vaultError(`cannot open the vault ${path}`, cause)
+      throw vaultError(`cannot open the vault ${path}`, explain(path, cause))
     }
   }
 
@@ -125,7 +150,7 @@ export class VaultDatabase implements VaultStore {
   }
 
   record(name: string): Uint8Array | undefined {
-    return this.#database.rows('SELECT value FROM record WHERE name = ?', [
+    return this.#database.rows('SELECT value, checksum FROM record WHERE name = ?', [
       name,
     ])[0]?.[0] as Uint8Array
   }
@@ -172,23 +197,21 @@ export class VaultDatabase implements VaultStore {
   append(batch: StoredBatch): void {
     const { log, seq, id, head, signature, content } = batch
     this.#last = batch
-    const values = [batch.place, log, seq, id, head, signature, content]
-    this.#database.run(`INSERT INTO batch (${batchColumns}) VALUES (?, ?, ?, ?, ?, ?, ?)`, values)
+    const values = [batch.place, log, seq, id, head, signature, content, checksumOf(content)]
+    this.#database.run('INSERT INTO batch VALUES (?, ?, ?, ?, ?, ?, ?, ?)', values)
     this.#size = batch.place
   }
 
   replaceBatch({ place, log, seq, id, head, signature, content }: StoredBatch): void {
-    const values = [place, log, seq, id, head, signature, content]
+    const values = [place, log, seq, id, head, signature, content, checksumOf(content)]
     this.#hasErased = true
     this.#last = undefined
     // The pages that become free are used again.
-    this.#database.run(
-      `INSERT OR REPLACE INTO batch (${batchColumns}) VALUES (?, ?, ?, ?, ?, ?, ?)`,
-      values,
-    )
+    this.#database.run('INSERT OR REPLACE INTO batch VALUES (?, ?, ?, ?, ?, ?, ?, ?)', values)
   }
 
   removeBatch(place: number): void {
+    this.#damaged = []
     this.#hasErased = true
     this.#last = undefined
     this.#database.run('DELETE FROM batch WHERE place = ?', [place])
@@ -199,6 +222,20 @@ export class VaultDatabase implements VaultStore {
     if (this.#last?.place === place) return this.#last
     const [row] = this.#database.rows(`${selectBatches} WHERE place = ?`, [place])
     return row && batchOf(row)
+  }
+
+  get damaged(): number {
+    this.#damaged = this.#damaged.filter((position) => !this.#isSound(position))
+    return this.#damaged.length
+  }
+
+  requireBatch(position: number): void {
+    if (this.#isSound(position)) return
+    this.#damaged = [...new Set([...this.#damaged, position])]
+    throw new VaultError(
+      'VAULT_STORE',
+      'the entry is damaged in this copy of the vault; "myelin vault check" gets it from another copy',
+    )
   }
 
   ids(from: number, count: number): readonly Uint8Array[] {
@@ -222,20 +259,20 @@ export class VaultDatabase implements VaultStore {
   }
 
   note(series: NoteSeries, { place, step }: JournalStep): Uint8Array | undefined {
-    const sql = 'SELECT value FROM note WHERE series = ? AND place = ? AND step = ?'
+    const sql = 'SELECT value, checksum FROM note WHERE series = ? AND place = ? AND step = ?'
     return this.#database.rows(sql, [seriesNumbers[series], place, step])[0]?.[0] as Uint8Array
   }
 
   lastNote(series: NoteSeries, upTo: JournalStep): StoredNote | undefined {
-    const sql = `SELECT place, step, value FROM note WHERE series = ? AND (place, step) <= (?, ?)
+    const sql = `SELECT place, step, value, checksum FROM note WHERE series = ? AND (place, step) <= (?, ?)
       ORDER BY place DESC, step DESC LIMIT 1`
     const [row] = this.#database.rows(sql, [seriesNumbers[series], upTo.place, upTo.step])
     return row && ({ place: row[0], step: row[1], value: row[2] } as StoredNote)
   }
 
   keepNote(series: NoteSeries, { place, step }: JournalStep, value: Uint8Array): void {
-    const values = [seriesNumbers[series], place, step, value]
-    this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?, ?, ?)', values)
+    const values = [seriesNumbers[series], place, step, value, checksumOf(value)]
+    this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?, ?, ?, ?)', values)
   }
 
   removeNotesFrom(place: number): void {
@@ -249,7 +286,12 @@ export class VaultDatabase implements VaultStore {
 
   keepKeyPage(number: number, sealed: Uint8Array | undefined): void {
     if (sealed === undefined) this.#database.run('DELETE FROM key_page WHERE number = ?', [number])
-    else this.#database.run('INSERT OR REPLACE INTO key_page VALUES (?, ?)', [number, sealed])
+    else
+      this.#database.run('INSERT OR REPLACE INTO key_page VALUES (?, ?, ?)', [
+        number,
+        sealed,
+        checksumOf(sealed),
+      ])
   }
 
   clearKeyPages(): void {
@@ -304,8 +346,17 @@ export class VaultDatabase implements VaultStore {
     this.#database.run('DELETE FROM cell')
   }
 
+  #isSound(position: number): boolean {
+    const sql = 'SELECT 1 FROM batch WHERE batch.place = ? AND is_sound(content, checksum)'
+    return this.#database.rows(sql, [position]).length > 0
+  }
+
   #keep(name: string, value: Uint8Array): void {
-    this.#database.run('INSERT OR REPLACE INTO record VALUES (?, ?)', [name, value])
+    this.#database.run('INSERT OR REPLACE INTO record VALUES (?, ?, ?)', [
+      name,
+      value,
+      checksumOf(value),
+    ])
   }
 }
 

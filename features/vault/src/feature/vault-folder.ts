@@ -7,14 +7,16 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, hexEncode, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
-import { lockBeside, lockDatabase } from '@myelin/storage'
+import { adviceOn, databaseEndings, hasRoom, lockBeside, lockDatabase } from '@myelin/storage'
 import { MemoryVaultStore } from '../memory-store.ts'
 import type { VaultStore } from '../ports.ts'
 import { isVaultName } from '../sync/invitation.ts'
+import { reopenMs } from './limits.ts'
 import { restoredEnding } from './names.ts'
 import { VaultCopy } from './vault-copy.ts'
 import { VaultDatabase } from './vault-database.ts'
 import type { VaultFile } from './vault-file.ts'
+import { unmergedRecord } from './vault-format.ts'
 import { holdersOf, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
 import type { VaultCopies, VaultCopiesParts } from './vault-place.ts'
 
@@ -29,6 +31,7 @@ export class VaultFolder implements VaultCopies {
   readonly copies = new Map<string, VaultCopy>()
   /** By id. */
   failures: ReadonlyMap<string, VaultFailure> = new Map()
+  #isClosed = false
 
   constructor(parts: VaultFolderParts) {
     this.#parts = parts
@@ -38,7 +41,9 @@ export class VaultFolder implements VaultCopies {
   async refresh(): Promise<void> {
     const { folder, logger } = this.#parts
     const files = folder === undefined || !existsSync(folder) ? [] : await readdir(folder)
-    const ids = files.flatMap((file) => /^(.*)\.sqlite$/.exec(file)?.[1] ?? [])
+    const ids = [
+      ...new Set(files.flatMap((file) => /^(.*)\.sqlite(?:-created)?$/.exec(file)?.[1] ?? [])),
+    ]
     const failures = new Map<string, VaultFailure>()
     const opened = new Map<VaultCopy, string | undefined>()
     for (const id of ids.filter((one) => isVaultId(one) && !this.copies.has(one))) {
@@ -49,7 +54,7 @@ export class VaultFolder implements VaultCopies {
       } catch (error) {
         // The others can still be used.
         const reason = describeError(error)
-        failures.set(id, { id, name, reason })
+        failures.set(id, { id, name, reason, advice: adviceOn(error) })
         if (this.failures.get(id)?.reason !== reason)
           logger.log('error', 'vault-unavailable', { vault: id, file: this.#pathOf(id), reason })
       }
@@ -99,7 +104,7 @@ export class VaultFolder implements VaultCopies {
     if (path === undefined) return
     {
       using _lock = lockDatabase(path, () => vaultFault(`another process has ${path} open`))
-      for (const end of ['', '-wal', '-shm', '-place']) await rm(`${path}${end}`, { force: true })
+      for (const end of [...databaseEndings, '-place']) await rm(`${path}${end}`, { force: true })
     }
     for (const file of [
       `${path}.lock`,
@@ -110,6 +115,7 @@ export class VaultFolder implements VaultCopies {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
     for (const copy of this.copies.values()) await copy[Symbol.asyncDispose]()
   }
 
@@ -144,6 +150,7 @@ export class VaultFolder implements VaultCopies {
     const { agent, logger } = this.#parts
     for (const [copy, name] of opened) {
       copy.holdsName = name !== ''
+      mergeIfRepaired(copy)
       this.copies.set(copy.id, copy)
     }
     const all = [...this.copies.values()]
@@ -183,11 +190,34 @@ export class VaultFolder implements VaultCopies {
   async #openStore(id: string): Promise<VaultStore> {
     const path = this.#pathOf(id)
     if (path === undefined) return new MemoryVaultStore()
-    return VaultDatabase.open(path)
+    return VaultDatabase.open(path, () => this.#reopenLater(id, path))
+  }
+
+  /** A vault on a full disk stays open, so that it can be read. */
+  #reopenLater(id: string, path: string): void {
+    const { clock, logger } = this.#parts
+    clock.setTimer(reopenMs, async () => {
+      const copy = this.copies.get(id)
+      if (copy?.store.failure === undefined || this.#isClosed) return
+      if (!hasRoom(path)) return this.#reopenLater(id, path)
+      try {
+        await copy.reopen(() => VaultDatabase.open(path, () => this.#reopenLater(id, path)))
+        logger.log('info', 'vault-recovered', { vault: id })
+      } catch {
+        this.#reopenLater(id, path)
+      }
+    })
   }
 
   #pathOf(id: string, ending = 'sqlite'): string | undefined {
     const { folder } = this.#parts
     return folder === undefined ? undefined : join(folder, `${id}.${ending}`)
   }
+}
+
+/** A repair may have lost the rows that say which changes make up the entries. */
+function mergeIfRepaired({ store, vault }: VaultCopy): void {
+  if (store.record(unmergedRecord) === undefined) return
+  vault.mergeAgain()
+  store.write(() => store.removeRecord(unmergedRecord))
 }

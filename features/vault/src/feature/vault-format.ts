@@ -1,6 +1,6 @@
 // The tables in the file of a vault.
 
-import type { DatabaseFormat } from '@myelin/storage'
+import { addChecksums, type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
 
 const firstTables = `
   CREATE TABLE record (name TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
@@ -33,8 +33,40 @@ const secondTables = `
 /** A file of this version can also hold trimmed batches, checkpoints and owners, which earlier ones misread. */
 const thirdTables = 'CREATE INDEX IF NOT EXISTS cell_updates ON cell (name) WHERE slot < 0;'
 
+const checksums = Object.entries({
+  record: 'value',
+  batch: 'content',
+  note: 'value',
+  key_page: 'sealed',
+})
+  .map(([table, column]) => addChecksums(table, column))
+  .join(';')
+
+/** The records that a repair leaves: the highest position that had a batch, and that the entries have to be computed anew. */
+export const sizeRecord = 'size'
+export const unmergedRecord = 'unmerged'
+
 export const vaultFormat: DatabaseFormat = {
-  version: 3,
-  schema: firstTables + secondTables + thirdTables,
-  migrations: { 1: secondTables + thirdTables, 2: thirdTables },
+  version: 4,
+  schema: firstTables + secondTables + thirdTables + checksums,
+  migrations: { 1: secondTables, 2: thirdTables, 3: checksums },
+  items: ['batch'],
+  reconcile,
+}
+
+/** A damaged batch stays, so that a check asks the members for it. */
+function reconcile(database: Tables, incomplete: readonly string[]): void {
+  const keep = (name: string, value: string) =>
+    database.run(
+      `REPLACE INTO record SELECT ?, value, checksum_of(value) FROM (SELECT CAST((${value}) AS BLOB) AS value)`,
+      [name],
+    )
+  for (const table of ['record', 'note', 'key_page'])
+    database.run(`DELETE FROM ${table} WHERE checksum = ${damagedChecksum}`)
+  if (incomplete.includes('batch'))
+    keep(
+      sizeRecord,
+      'SELECT ifnull(max(at), 0) FROM (SELECT cell.place AS at FROM cell UNION ALL SELECT note.place FROM note)',
+    )
+  if (incomplete.includes('cell')) keep(unmergedRecord, '1')
 }

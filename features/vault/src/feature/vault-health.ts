@@ -15,16 +15,25 @@ const staleMs = 86_400_000
 /** Honest members cause these too. */
 const harmless = /^(?:log_forked|batch_(?:early|unpermitted|valueless))$/
 
-export function failureLine({ id, name, reason }: VaultFailure): HealthLine {
+export function failureLine({ id, name, reason, advice }: VaultFailure): HealthLine {
   const says = `the vault ${name || id} is unavailable: ${reason}`
   if (reason.includes('another process'))
     return { check: 'writer', state: 'warning', says, mend: 'stop the other process on this home' }
-  const mend = `stop the agent, move vaults/${id}.* out of its home, and restore a backup or let the founder share the vault again`
+  const mend = `${advice ?? 'stop the agent, and restore a backup'}; or forget this copy with "myelin vault forget ${id}", and let the founder share the vault again`
   return { check: 'damaged', state: 'fault', says, mend }
 }
 
 export async function copyLines(copy: VaultCopy, nowMs: number): Promise<readonly HealthLine[]> {
-  const { id, name, damaged, exchange } = copy
+  const { id, name, exchange, store } = copy
+  const failure = await store.settled().then(
+    () => undefined,
+    (error: unknown) => error,
+  )
+  if (failure !== undefined) {
+    const mend = 'see to that cause; the vault then goes on by itself'
+    return [{ check: 'damaged', state: 'fault', says: describeError(failure), mend }]
+  }
+  const damaged = Math.max(copy.damaged, store.damaged ?? 0)
   const lines = [...syncLines(copy, nowMs), ...restoreLines(copy), ...memberLines(copy)]
   const check = `myelin vault check ${id}`
   if (damaged > 0) {
@@ -50,10 +59,6 @@ export async function copyLines(copy: VaultCopy, nowMs: number): Promise<readonl
     const says = `the vault ${name} lacks changes that ${late.agent} says it has`
     lines.push({ check: 'behind', state: 'warning', says, mend: reachMend(late.agent) })
   }
-  await copy.store.settled().catch((error) => {
-    const mend = 'make room on the disk, and restart the agent'
-    lines.push({ check: 'damaged', state: 'fault', says: describeError(error), mend })
-  })
   const members = exchange.members()
   for (const { agent, faults } of exchange.suspects()) {
     if (!members.includes(agent) || Object.keys(faults).every((one) => harmless.test(one))) continue

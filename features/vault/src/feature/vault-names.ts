@@ -23,6 +23,8 @@ export interface VaultFailure {
   /** The name that it holds. Empty if it holds none, and undefined if that is not known. */
   readonly name: string | undefined
   readonly reason: string
+  /** What to do, if the file or the disk is the cause. */
+  readonly advice?: string | undefined
 }
 
 export function isVaultId(text: string): boolean {

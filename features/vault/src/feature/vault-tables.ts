@@ -40,7 +40,7 @@ function rowsOf(vault: Vault, nameOf: NameOf): DashboardTable['rows'] {
   const seen = new Set<string>()
   for (const { key } of latestOf(vault)) {
     if (seen.has(key)) continue
-    const changes = entries.changesOf(key)
+    const changes = entries.wholeChangesOf(key)
     // `get` would throw for what a faulty member has stored.
     const value = entryValue(changes)
     // The change that came last may have lost the merge.

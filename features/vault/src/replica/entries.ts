@@ -114,6 +114,15 @@ export class Entries {
     return this.#changes(this.#store.cells(this.#keys.nameOf(key)))
   }
 
+  /** The same for a reader. Throws `VAULT_STORE` if one of the changes is damaged. */
+  wholeChangesOf(key: string): readonly PlacedChange[] {
+    const cells = currentCells(this.#store, this.#store.cells(this.#keys.nameOf(key)))
+    const changes = cells.map(
+      (cell) => this.changeOf(cell) ?? this.#store.requireBatch?.(cell.place),
+    )
+    return this.counters.afterReset(changes.filter((change) => change !== undefined))
+  }
+
   /** The changes of a batch that entries consist of at present. */
   currentIn(place: number): readonly Cell[] {
     const { marks, log } = this.#open.at(place)

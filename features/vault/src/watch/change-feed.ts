@@ -29,13 +29,21 @@ export interface ChangeFeedParts extends ChangePagesParts {
 const pagesInRowMax = 4
 
 export class ChangeFeed {
-  readonly pages: ChangePages
-  readonly #parts: ChangeFeedParts
+  pages: ChangePages
+  #parts: ChangeFeedParts
   #isClosed = false
 
   constructor(parts: ChangeFeedParts) {
     this.#parts = parts
     this.pages = new ChangePages(parts)
+  }
+
+  /** Readers go on in a new opening of the store. They have got only what is on the disk. */
+  load(parts: ChangeFeedParts): void {
+    const { journal } = this.#parts.replica
+    this.#parts = parts
+    this.pages = new ChangePages(parts)
+    journal.wake()
   }
 
   get isClosed(): boolean {
@@ -54,15 +62,31 @@ export class ChangeFeed {
    * resolves with one that may have none.
    */
   async next(from: Bookmark, prefix: string, signal?: AbortSignal): Promise<ChangePage> {
+    for (;;) {
+      const { store } = this.#parts
+      try {
+        return await this.#next(from, prefix, signal)
+      } catch (error) {
+        if (store.failure === undefined) throw error
+        const isOver = () => this.#isClosed || signal?.aborted === true
+        while (store === this.#parts.store && !isOver()) await this.#change(signal)
+        if (isOver()) return { changes: [], next: from, isLast: true }
+      }
+    }
+  }
+
+  async #next(from: Bookmark, prefix: string, signal?: AbortSignal): Promise<ChangePage> {
+    const { store } = this.#parts
     let page: ChangePage = { changes: [], next: from, isLast: false }
     for (let inRow = 1; !this.#isClosed; inRow += 1) {
+      if (store.failure !== undefined) throw store.failure
       page = this.pages.read(page.next, prefix)
       if (page.changes.length > 0 || signal?.aborted) break
       if (page.isLast) await this.#change(signal)
       else if (inRow % pagesInRowMax === 0) await this.#pause(signal)
       if (page.isLast) inRow = 0
     }
-    if (!this.#isClosed) await this.#parts.store.settled()
+    if (!this.#isClosed) await store.settled()
     return this.#isClosed ? { changes: [], next: from, isLast: true } : page
   }
 
@@ -71,8 +95,9 @@ export class ChangeFeed {
     after: number,
     signal?: AbortSignal,
   ): Promise<{ readonly changes: readonly VaultChange[]; readonly after: number }> {
+    while (this.#parts.store.size <= after && !this.#isClosed && !signal?.aborted)
+      await this.#change(signal)
     const { store } = this.#parts
-    while (store.size <= after && !this.#isClosed && !signal?.aborted) await this.#change(signal)
     if (store.size <= after || this.#isClosed) return { changes: [], after }
     // Corrections may have followed the last batch that the reader has.
     let from: Bookmark = { position: { place: after, step: 0 }, lenientTo: store.size }

@@ -172,7 +172,7 @@ export class ChangePages {
     const changes: WatchedVaultChange[] = []
     let [count, bytes] = [0, 0]
     for (; count < Math.min(keys.length, pageChangesMax) && bytes < pageBytesMax; count += 1) {
-      const all = this.#parts.replica.entries.changesOf(keys[count] as string)
+      const all = this.#parts.replica.entries.wholeChangesOf(keys[count] as string)
       const parts = all.filter(({ cell }) => !isUpdate(cell))
       const [change] = parts.toSorted((a, b) => b.cell.stamp - a.cell.stamp)
       if (parts.some(({ kind }) => kind !== 'delete') && change !== undefined)

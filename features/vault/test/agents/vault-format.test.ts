@@ -13,6 +13,7 @@ test('a file of the first format opens whole, gets cursors, and shows no name', 
   await homes.start(() => {
     using database = new DatabaseSync(path)
     database.exec('DROP TABLE note; DROP TABLE key_page; PRAGMA user_version = 1')
+    database.exec('ALTER TABLE record DROP COLUMN checksum; ALTER TABLE batch DROP COLUMN checksum')
   })
   const migrated = await homes.alice.vault.open('notes')
   assert.deepEqual(migrated.keys('secret/'), ['secret/1', 'secret/3'])

@@ -102,7 +102,9 @@ test(
     const alice = await homes.start(() => {
       dropNames(homes)
       using database = new DatabaseSync(homes.fileOf(offered.id))
-      database.exec("UPDATE record SET value = CAST('invited' AS BLOB) WHERE name = 'state'")
+      database.exec(
+        "UPDATE record SET value = CAST('invited' AS BLOB), checksum = NULL WHERE name = 'state'",
+      )
     })
     assert.equal((await alice.vault.open('notes')).id, own.id)
     const listed = await alice.vault.list()

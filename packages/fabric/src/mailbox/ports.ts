@@ -220,6 +220,8 @@ export interface UnreadPlace {
 export interface MailStore {
   /** Why the store cannot be used at the moment, if it can tell. */
   readonly failure?: Error | undefined
+  /** The number of stored rows that it has found unreadable since the start. */
+  readonly setAside?: number
   /** 8 random bytes that identify the store. */
   readonly epoch: Uint8Array
   /** Resolves when all changes made so far would survive a crash. */

@@ -3,6 +3,7 @@
 import { dirname } from 'node:path'
 import type { FeatureHealth } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { adviceOn } from '@myelin/storage'
 import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
@@ -10,6 +11,7 @@ import { runningCertificate } from '../health/certificate-health.ts'
 import { defaultMemberLines } from '../health/default-members.ts'
 import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
+import { storeLines } from '../health/store-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { peersOf } from './agent-peers.ts'
 import type { AgentState } from './feature-host.ts'
@@ -29,7 +31,7 @@ export async function ownHealth(core: AgentCore, state: AgentState): Promise<Fea
   const unfit = certifiedKeyFault(chain[0], postQuantumKey)
   const anchors = state.audit?.anchors?.status
   return [
-    ...(home === undefined ? [] : [await diskLine(home)]),
+    ...(home === undefined ? [] : [await diskLine(home), ...storeLines(home)]),
     ...((await state.settingEffects?.lines()) ?? []),
     ...(await runningCertificate(certificates, state.home.store)),
     ...auditLines(state),
@@ -89,11 +91,24 @@ function peerLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {
 function mailLines(core: AgentCore, state: AgentState): FeatureHealth[] {
   const { failure } = state.mailStore
   if (failure === undefined)
-    return [deadLetterLine(core.fabric.mailbox.stats.deadLetters), ...outboxLines(core, state)]
+    return [
+      deadLetterLine(core.fabric.mailbox.stats.deadLetters),
+      ...outboxLines(core, state),
+      ...asideLines(state),
+    ]
   const folder = dirname(mailFileOf(state.configuration) ?? '.')
   const says = `no mail is sent or accepted: ${failure.message}`
-  const mend = `check the space and the permissions of ${folder}, and that no other process has it open`
+  const mend =
+    adviceOn(failure) ??
+    `check the space and the permissions of ${folder}, and that no other process has it open`
   return [{ about: 'disk', check: 'mail-store', state: 'fault', says, mend }]
+}
+
+function asideLines({ mailStore }: AgentState): FeatureHealth[] {
+  const count = mailStore.setAside ?? 0
+  const says = `${counted(count, 'row')} of mail could not be read, and went to the table "aside" of the mailbox`
+  const mend = 'check the disk, and ask the senders to repeat what is missing'
+  return count === 0 ? [] : [{ about: 'mail', check: 'set-aside', state: 'warning', says, mend }]
 }
 
 function outboxLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {

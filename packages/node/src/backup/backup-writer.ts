@@ -79,12 +79,17 @@ export class BackupWriter implements AsyncDisposable {
   }
 
   async #scratchFor(path: string): Promise<string> {
-    this.#scratch ??= await makePartial(join(this.#home, 'backup')).catch(() =>
-      makePartial(join(tmpdir(), 'myelin-backup')),
-    )
-    const { bavail, bsize } = await statfs(this.#scratch)
     const needed = (await sizeOf(path)) + spareBytes
-    if (bavail * bsize >= needed) return this.#scratch
+    const fits = async (folder: string) => {
+      const { bavail, bsize } = await statfs(folder)
+      return bavail * bsize >= needed
+    }
+    const isInHome = await fits(this.#home)
+    const inTemporary = () => makePartial(join(tmpdir(), 'myelin-backup'))
+    this.#scratch ??= await (isInHome
+      ? makePartial(join(this.#home, 'backup')).catch(inTemporary)
+      : inTemporary())
+    if (await fits(this.#scratch)) return this.#scratch
     const megabytes = Math.ceil(needed / 1e6)
     throw new Error(
       `its encryption needs ${megabytes} MB of free space in ${dirname(this.#scratch)}`,

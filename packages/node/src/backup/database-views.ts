@@ -6,9 +6,9 @@ import { open } from 'node:fs/promises'
 import { backup, DatabaseSync } from 'node:sqlite'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
+import { connectForReading, faultKindOf } from '@myelin/storage'
 
 const busyMs = 3000
-const sqliteBusy = 5
 /** A try takes microseconds, and fails only if a commit falls into them. */
 const triesMax = 200
 const pagesAtOnce = 1024
@@ -20,17 +20,8 @@ export class DatabaseView implements Disposable {
 
   /** Throws if the file is missing, locked or no database. */
   constructor(path: string) {
-    const url = pathToFileURL(path)
-    // A file that has just been deleted must not be created again.
-    url.searchParams.set('mode', 'rw')
-    this.#database = new DatabaseSync(url, { timeout: busyMs })
-    try {
-      this.hasLog = this.#database.prepare('PRAGMA journal_mode').get()?.journal_mode === 'wal'
-    } catch (cause) {
-      this.#database.close()
-      if ((cause as { readonly errcode?: number }).errcode !== sqliteBusy) throw cause
-      throw new Error('a process lets no other read it; stop that process first', { cause })
-    }
+    this.#database = connect(path)
+    this.hasLog = this.#database.prepare('PRAGMA journal_mode').get()?.journal_mode === 'wal'
   }
 
   /** Differs after each commit of another connection. */
@@ -78,6 +69,24 @@ export async function holdTogether(views: readonly DatabaseView[]): Promise<void
     if (tries === triesMax || held.every((version, at) => version === before[at])) return
     for (const view of views) view.release()
     await nextTurn()
+  }
+}
+
+function connect(path: string): DatabaseSync {
+  const url = pathToFileURL(path)
+  // A file that has just been deleted must not be created again.
+  url.searchParams.set('mode', 'rw')
+  try {
+    using undo = new DisposableStack()
+    const database = undo.use(new DatabaseSync(url, { timeout: busyMs }))
+    database.exec('PRAGMA user_version')
+    undo.move()
+    return database
+  } catch (cause) {
+    if (faultKindOf(cause) === 'in-use')
+      throw new Error('a process lets no other read it; stop that process first', { cause })
+    // SQLite writes beside a database even to read it, and the disk may be full or read-only.
+    return connectForReading(path)
   }
 }
 

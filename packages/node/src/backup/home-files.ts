@@ -4,14 +4,25 @@ import { open, readdir, realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** Files that belong to one process or one moment. */
-const passing = /\.lock$|-wal$|-shm$|-journal$|-place$|\.tmp$|^myelin-\w+-token$/
+const passing =
+  /\.lock$|-wal$|-shm$|-journal$|-place$|-created$|-damaged$|\.tmp$|^myelin-\w+-token$/
 /** What a backup or a restore is still writing; see new-folder.ts. */
 const unfinished = /\.partial-.*-\d+-\w+$/
-const databaseName = /\.(?:db|sqlite3?)$/
+export const databaseName = /\.(?:db|sqlite3?)$/
 const databaseHeader = 'SQLite format 3\0'
 
+const isLasting = (name: string): boolean => !passing.test(name)
+
+interface Listing {
+  isListed?(name: string): boolean
+  readonly above?: readonly string[]
+}
+
 /** Returns paths with slashes. Links are followed, because a store may have been moved to another disk. */
-export async function namesIn(folder: string, above: readonly string[] = []): Promise<string[]> {
+export async function namesIn(
+  folder: string,
+  { isListed = isLasting, above = [] }: Listing = {},
+): Promise<string[]> {
   const real = await realpath(folder)
   if (above.includes(real)) return []
   const names: string[] = []
@@ -19,9 +30,10 @@ export async function namesIn(folder: string, above: readonly string[] = []): Pr
     const { name } = entry
     const path = join(folder, name)
     const found = entry.isSymbolicLink() ? await unlessGone(stat(path)) : entry
-    if (found?.isFile() && !passing.test(name)) names.push(name)
+    if (found?.isFile() && isListed(name)) names.push(name)
     if (!found?.isDirectory() || unfinished.test(name)) continue
-    for (const inner of (await unlessGone(namesIn(path, [...above, real]))) ?? [])
+    for (const inner of (await unlessGone(namesIn(path, { isListed, above: [...above, real] }))) ??
+      [])
       names.push(`${name}/${inner}`)
   }
   return names

@@ -3,10 +3,9 @@
 // used again, and peers are held back until the owner has repeated later revocations.
 
 import { existsSync } from 'node:fs'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import { join, resolve, sep } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { originName } from '@myelin/audit'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
@@ -31,7 +30,7 @@ import { homesOf, placeOf } from './inner-homes.ts'
 import type { CarriedOver } from './later-changes.ts'
 import { makeFolder } from './new-folder.ts'
 import { renewEpoch, renewMailbox } from './renew-mailbox.ts'
-import { applyRestoreEffects, setAside } from './restore-effects.ts'
+import { applyRestoreEffects, endAuditLog, setAside } from './restore-effects.ts'
 import { keepHolds, keepTodo } from './restore-todo.ts'
 import {
   describeKept,
@@ -269,19 +268,6 @@ async function renewOwnStores(
   if (has(homeDatabaseName)) closeTokens(place(homeDatabaseName))
   if (has('mail/mail.db')) await renewMailbox(place('mail/mail.db'), parts)
   if (has('mail/relay.db')) renewEpoch(place('mail/relay.db'), parts.random)
-}
-
-/**
- * Starts a new log, even if the backup has none, because the original has signed trees that are not
- * known here. An authority creates a new key for its log. An agent keeps its key, so its log gets
- * another name.
- */
-async function endAuditLog(folder: string): Promise<void> {
-  await setAside(folder, 'audit')
-  const key = join(folder, 'keys', 'audit-log.key')
-  const origin = join(folder, originName)
-  if (!existsSync(key)) return await writeFile(origin, '', { mode: 0o600 })
-  for (const path of [key, origin]) await rm(path, { force: true })
 }
 
 /** Join tokens that were used after the backup would be valid again. */

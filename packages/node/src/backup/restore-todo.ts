@@ -16,6 +16,12 @@ export async function keepTodo(home: string, todo: readonly string[]): Promise<v
   await writeFileAtomic(path, utf8Encode(`${JSON.stringify({ version: 1, todo }, null, 2)}\n`))
 }
 
+/** Adds a step, and holds peers and jobs back until the owner confirms it. */
+export async function addTodo(home: string, step: string): Promise<void> {
+  await keepTodo(home, [...new Set([...(await readTodo(home)), step])])
+  await keepHolds(home, ['peers', 'jobs'])
+}
+
 /** Replaces the holds of a home. Its backup may have had some of an earlier restore. */
 export async function keepHolds(home: string, holds: readonly RestoreHold[]): Promise<void> {
   const folder = join(home, restoreHoldsName)

@@ -3,12 +3,13 @@
 
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { join, posix, resolve } from 'node:path'
+import { join, posix, relative, resolve, sep } from 'node:path'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
+import { damageAdvice } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
 import {
   type BackupKind,
@@ -19,6 +20,7 @@ import {
 } from './backup-format.ts'
 import { BackupKey } from './backup-key.ts'
 import { BackupWriter, cannotSave, type Source, sizeOf } from './backup-writer.ts'
+import { damagedFiles } from './damaged-files.ts'
 import { DatabaseView, holdTogether } from './database-views.ts'
 import { filesInUseName } from './files-in-use.ts'
 import { isDatabase, namesIn } from './home-files.ts'
@@ -105,6 +107,7 @@ async function save(
   key: BackupKey | undefined,
 ): Promise<SavedFolder> {
   const { folder, clock = systemClock, elsewhere = [] } = options
+  await requireSound(options)
   await using writer = new BackupWriter(folder, partial, key)
   const madeMs = clock.wallMs()
   await saveDatabases((await list(options)).sources, writer)
@@ -122,6 +125,17 @@ async function save(
   await writeFile(join(partial, manifestName), text, { mode: 0o600 })
   const paths = settings.map(({ path }) => path)
   return { kind, files: writer.files.size, left, settings: paths, isEncrypted: key !== undefined }
+}
+
+/** A backup of a damaged file would be found out only when it is needed. */
+async function requireSound({ folder, features, elsewhere }: SaveOptions): Promise<void> {
+  const stores = featureList(features).flatMap((feature) => feature.stores ?? [])
+  for (const { path, reason, isDatabase } of await damagedFiles(folder, elsewhere?.values())) {
+    if (placeOf(relative(folder, path).replaceAll(sep, '/'), stores).store?.save === 'never')
+      continue
+    const advice = isDatabase ? damageAdvice : 'take this file from an earlier backup'
+    throw backupError(`cannot save ${path}, which is damaged: ${reason}; ${advice}`)
+  }
 }
 
 async function list({ folder, features, elsewhere = new Map() }: SaveOptions): Promise<Listing> {

@@ -1,10 +1,8 @@
 // What two features cannot both have, and what is left of a built-in feature that gives way to a program's.
 
 import { type AnyFeature, type FeatureStore, isInStore } from '@myelin/feature'
+import { databaseEndings } from '@myelin/storage'
 import { declaresSetting, displaced } from './later-names.ts'
-
-/** A store, and the files that SQLite keeps beside it. */
-export const storeEndings = ['', '-wal', '-shm', '-journal'] as const
 
 /** The names of all message types that a feature declares. */
 export function typeNamesOf({ messageTypes = [], reservedTypes = [] }: AnyFeature): string[] {
@@ -59,7 +57,7 @@ export function givingWay(feature: AnyFeature, own: readonly AnyFeature[]): AnyF
 
 /** Whether ending one store deletes the other, also on a file system that ignores case. */
 function covers(one: FeatureStore, other: FeatureStore): boolean {
-  return storeEndings.some((ending) =>
+  return databaseEndings.some((ending) =>
     isInStore({ ...one, path: (one.path + ending).toLowerCase() }, other.path.toLowerCase()),
   )
 }

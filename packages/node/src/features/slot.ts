@@ -18,13 +18,13 @@ import {
   NodeError,
   registerBytes,
 } from '@myelin/feature'
-import { lockBeside } from '@myelin/storage'
+import { createdEnding, databaseEndings, lockBeside } from '@myelin/storage'
 import type { MessageType } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
 import { fipsFault, isOffInFipsMode } from './feature-list.ts'
 import { FeatureMessages } from './feature-messages.ts'
 import { displaced, isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
-import { storeEndings, typeNamesOf } from './name-conflicts.ts'
+import { typeNamesOf } from './name-conflicts.ts'
 
 /** The host without what differs from feature to feature. */
 export interface SharedHost extends Omit<FeatureHost, 'handle'> {
@@ -262,7 +262,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
     for (const name of await this.#storedUnder(path)) await store.delete(name)
     if (home === undefined) return
     // A log of SQLite that stayed would be applied to the next database of this name.
-    for (const suffix of storeEndings)
+    for (const suffix of databaseEndings)
       await rm(join(home, path + suffix), { recursive: true, force: true })
   }
 
@@ -278,7 +278,11 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
     for (const store of this.feature.stores ?? []) {
       if (store.opensFeature === false) continue
       for (const path of await this.#pathsOf(store)) {
-        if (home !== undefined && existsSync(join(home, path))) return true
+        if (
+          home !== undefined &&
+          ['', createdEnding].some((end) => existsSync(join(home, path + end)))
+        )
+          return true
         if ((await this.#storedUnder(path)).length > 0) return true
       }
     }

@@ -18,11 +18,18 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import type { SQLInputValue } from 'node:sqlite'
-import { pathToFileURL } from 'node:url'
 import { type DocumentReader, describeError, Mutex, type SharedEntries } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { DocumentForm } from '@myelin/identity'
-import { Database, type Row, requireInPlace, syncInThread } from '@myelin/storage'
+import {
+  addChecksums,
+  checksumOf,
+  Database,
+  faultKindOf,
+  type Row,
+  requireInPlace,
+  syncInThread,
+} from '@myelin/storage'
 import { HomeEntries } from './home-entries.ts'
 
 export const homeDatabaseName = 'home.db'
@@ -36,6 +43,9 @@ const schema = `
   CREATE INDEX IF NOT EXISTS entry_order ON entry (document, number);
   CREATE INDEX IF NOT EXISTS entry_removed ON entry (document, number) WHERE text IS NULL;
 `
+
+const checksums = addChecksums('entry', 'text')
+const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 export class HomeDatabase {
   readonly #folder: string
@@ -56,6 +66,8 @@ export class HomeDatabase {
     this.#folder = folder
     this.#database = database
     this.#log = log
+    database.onDamage = (cause) =>
+      new NodeError('NODE_HOME', cause.message, { kind: 'usage', cause })
   }
 
   /**
@@ -71,14 +83,14 @@ export class HomeDatabase {
       const pragmas = 'PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON'
       database = Database.open(path, {
         access: 'shared',
-        format: { version: 1, schema },
+        format,
         pragmas,
         busyMs,
       })
       return new HomeDatabase(folder, database, openSync(`${path}-wal`, 'r+'))
     } catch (cause) {
       database?.[Symbol.dispose]()
-      const found = openForReading(path)
+      const found = faultKindOf(cause) === 'damaged' ? undefined : openForReading(path)
       if (found !== undefined) return new HomeDatabase(folder, found, undefined)
       if (isUnable(cause) && isUnused(path)) return undefined
       throw new NodeError('NODE_HOME', `cannot open ${path}: ${describeError(cause)}`, {
@@ -134,10 +146,11 @@ export class HomeDatabase {
   }
 
   #put(document: string, key: string, text: string): void {
-    this.all('INSERT OR REPLACE INTO entry (document, key, text) VALUES (?, ?, ?)', [
+    this.all('INSERT OR REPLACE INTO entry (document, key, text, checksum) VALUES (?, ?, ?, ?)', [
       document,
       key,
       text,
+      checksumOf(text),
     ])
   }
 
@@ -152,7 +165,7 @@ export class HomeDatabase {
   }
 
   #refusal(cause: unknown): NodeError {
-    const reason = `${describeError(cause)}; correct this, then try again`
+    const reason = `${describeError(cause)}, then try again`
     const message = `cannot write ${join(this.#folder, homeDatabaseName)}: ${reason}`
     return new NodeError('NODE_HOME', message, { kind: 'recoverable', cause })
   }
@@ -207,17 +220,15 @@ export function storedEntries<Key extends string, Value>(
   database: Database,
   { path, decode }: DocumentForm<Key, Value>,
 ): (readonly [Key, Value])[] {
-  const sql = 'SELECT text FROM entry WHERE document = ? AND text IS NOT NULL'
-  return database.rows(sql, [path]).flatMap(([text]) => [...decode(JSON.parse(String(text)))])
+  const sql = 'SELECT * FROM entry WHERE document = ? AND text IS NOT NULL'
+  return database.rows(sql, [path]).flatMap(([, , , text]) => [...decode(JSON.parse(String(text)))])
 }
 
 /** For a read-only disk, if no changes are waiting in the log. */
 function openForReading(path: string): Database | undefined {
   if (!existsSync(path) || existsSync(`${path}-wal`)) return undefined
   try {
-    const url = pathToFileURL(path)
-    url.searchParams.set('immutable', '1')
-    const database = Database.read(url)
+    const database = Database.inspect(path)
     database.rows('SELECT 1 FROM entry LIMIT 1')
     return database
   } catch {

@@ -4,6 +4,7 @@
 
 import type { SQLInputValue } from 'node:sqlite'
 import type { SharedEntries } from '@myelin/base'
+import { checksumOf } from '@myelin/storage'
 
 /**
  * Number of removals that are remembered for processes that look for changes. A process that has
@@ -38,8 +39,9 @@ export class HomeEntries implements SharedEntries {
     const version = this.#table.version()
     const changes = new Map<string, string | undefined>()
     if (version === this.#version) return changes
+    const rows = this.#rowsAfter(this.#seen)
     this.#version = version
-    for (const [number, key, text] of this.#rowsAfter(this.#seen)) {
+    for (const [number, , key, text] of rows) {
       this.#seen = Number(number)
       if (!this.#own.has(this.#seen)) this.#note(changes, String(key), text)
     }
@@ -84,8 +86,8 @@ export class HomeEntries implements SharedEntries {
 
   #change(key: string, text: string | null): number {
     const [row] = this.#table.all(
-      'INSERT OR REPLACE INTO entry (document, key, text) VALUES (?, ?, ?) RETURNING number',
-      [this.#document, key, text],
+      'INSERT OR REPLACE INTO entry (document, key, text, checksum) VALUES (?, ?, ?, ?) RETURNING number',
+      [this.#document, key, text, checksumOf(text)],
     )
     const number = Number(row?.[0])
     this.#own.add(number)
@@ -98,8 +100,7 @@ export class HomeEntries implements SharedEntries {
   }
 
   #rowsAfter(number: number): readonly (readonly unknown[])[] {
-    const sql =
-      'SELECT number, key, text FROM entry WHERE document = ? AND number > ? ORDER BY number'
+    const sql = 'SELECT * FROM entry WHERE document = ? AND number > ? ORDER BY number'
     return this.#table.all(sql, [this.#document, number])
   }
 

@@ -42,6 +42,11 @@ test('a damaged certificate does not stop a restore', async () => {
   const [home, from, folder] = [place('damaged'), place('damaged-backup'), place('restored')]
   await (await createAgent({ home })).close()
   writeFileSync(join(home, 'certificate.json'), '{')
+  await assert.rejects(
+    saveFolder({ folder: home, target: from }),
+    /certificate.json, which is damaged/,
+  )
+  writeFileSync(join(home, 'certificate.json'), '{"chain":7}')
   await saveFolder({ folder: home, target: from })
   assert.ok('certificate.json' in (await restoreFolder({ from, folder })).files)
 })

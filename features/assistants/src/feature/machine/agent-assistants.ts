@@ -119,10 +119,7 @@ function openDatabase(path: string | undefined, logger: Logger): MachineDatabase
     return new MachineDatabase(path, logger)
   } catch (cause) {
     if (cause instanceof NodeError) throw cause
-    const mend = 'if it is damaged, restore a backup, or move it away to begin without letters'
-    throw new NodeError('NODE_FEATURE', `cannot open ${path}: ${describeError(cause)}; ${mend}`, {
-      cause,
-    })
+    throw new NodeError('NODE_FEATURE', `cannot open ${path}: ${describeError(cause)}`, { cause })
   }
 }
 

@@ -22,8 +22,10 @@ export class AsideRows {
   /** Keeps a row as it is, before it is mended. */
   copy(table: MachineTable, key: RowKey, reason: string): void {
     const keptIn = `aside_${table}`
-    this.#database.exec(`CREATE TABLE IF NOT EXISTS ${keptIn} AS SELECT * FROM ${table} WHERE 0`)
-    this.#run(`INSERT INTO ${keptIn} SELECT * FROM ${table}`, key)
+    this.#database.exec(
+      `CREATE TABLE IF NOT EXISTS ${keptIn} AS SELECT ${this.#columnsOf(table)} FROM ${table} WHERE 0`,
+    )
+    this.#run(`INSERT INTO ${keptIn} SELECT ${this.#columnsOf(keptIn)} FROM ${table}`, key)
     if (!/not (?:trusted|accepted)$/.test(reason)) this.damaged += 1
     const row = Object.values(key).join(' ')
     this.#logger.log('warn', 'assistants-row-set-aside', { table, row, reason, keptIn })
@@ -32,6 +34,13 @@ export class AsideRows {
   move(table: MachineTable, key: RowKey, reason: string): void {
     this.copy(table, key, reason)
     this.#run(`DELETE FROM ${table}`, key)
+  }
+
+  /** A row that is set aside has no checksum, which it may not match. */
+  #columnsOf(table: string): string {
+    const sql =
+      "SELECT group_concat(name) AS names FROM pragma_table_info(?) WHERE name != 'checksum'"
+    return String(this.#database.prepare(sql).get(table)?.names)
   }
 
   #run(sql: string, key: RowKey): void {

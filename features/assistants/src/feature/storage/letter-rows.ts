@@ -3,7 +3,7 @@
 
 import type { SQLInputValue } from 'node:sqlite'
 import type { AgentId } from '@myelin/identity'
-import type { Database } from '@myelin/storage'
+import { checksumOf, type Database } from '@myelin/storage'
 import { encodeMsgpack } from '@myelin/wire'
 import type { LetterState } from '../../assistant.ts'
 import { type Letter, openLetter, type Parcel } from '../../letter.ts'
@@ -346,9 +346,10 @@ export class LetterRows {
     const values = { side, id, thread, chain, hops, sentMs, trace, ...columns }
     const names = Object.keys(values)
     const marks = names.map(() => '?').join()
+    const bytes = encodeMsgpack(parcel)
     const changes = this.#database.run(
-      `INSERT OR IGNORE INTO letter (${names.join()}, parcel) VALUES (${marks}, ?)`,
-      [...Object.values(values), encodeMsgpack(parcel)] as SQLInputValue[],
+      `INSERT OR IGNORE INTO letter (${names.join()}, parcel, checksum) VALUES (${marks}, ?, ?)`,
+      [...Object.values(values), bytes, checksumOf(bytes)] as SQLInputValue[],
     )
     return changes === 1
   }

@@ -5,7 +5,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Logger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { Database } from '@myelin/storage'
+import { addChecksums, Database } from '@myelin/storage'
 import type { LetterState } from '../../assistant.ts'
 import type { Lease } from '../../leases.ts'
 import { AsideRows } from './aside-rows.ts'
@@ -29,6 +29,9 @@ const schema = `
   CREATE TABLE fact (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
   ${letterSchema}
 `
+
+const checksums = addChecksums('letter', 'parcel')
+const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 export interface AssistantRow {
   readonly id: AgentId
@@ -71,7 +74,7 @@ export class MachineDatabase implements Disposable {
   constructor(path: string | undefined, logger: Logger) {
     this.#file = Database.open(path ?? ':memory:', {
       access: 'one-writer',
-      format: { version: 1, schema },
+      format,
       pragmas: 'PRAGMA synchronous = FULL',
       inUse: (cause) => {
         const message = `another process has the assistants in ${path} open; join through that agent with "myelin mcp", stop it, or use another home`
