@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { Machine, until } from '@myelin/fixtures/duties'
+import { filesIn, Machine, until } from '@myelin/fixtures/duties'
 import { damagedForms, databasesIn } from '@myelin/fixtures/duties/damaged-stores'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { findDamage } from '@myelin/storage'
@@ -189,7 +189,12 @@ test('backup and doctor name a damaged file, and a repair gives up nothing witho
   }
   assert.match(await ann.ok('repair', '--yes'), /lost: 1 of the values in the table input/)
   assert.equal(findDamage(jobs), undefined)
+  writeFileSync(join(ann.home, 'order-created'), '7')
   await ann.ok('backup', join(root, 'backup'))
+  assert.deepEqual(
+    filesIn(join(root, 'backup')).filter((name) => /-(?:created|damaged)$/.test(name)),
+    ['order-created'],
+  )
   await using agent = await start(ann.home)
   assert.deepEqual(await reads.job(agent), ['first', 'last'])
 })

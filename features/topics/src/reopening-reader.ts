@@ -25,6 +25,8 @@ export async function reopeningReader<Item>(
   })
   let opening: Promise<void> | undefined
   let isClosed = false
+  /** Why the last opening has failed. */
+  let failure: unknown
   const isOver = (): boolean => isClosed || closeSignal.aborted
   const failed = (error: unknown, used: MessageReader<Item> | undefined): void => {
     if (Object(error).code !== 'TOPIC_STORE') throw error
@@ -34,12 +36,17 @@ export async function reopeningReader<Item>(
   const reopen = async (): Promise<void> => {
     try {
       reader = await open()
+      failure = undefined
       if (isClosed) reader[Symbol.dispose]()
     } catch (error) {
-      if (!isOver()) failed(error, undefined)
+      if (isOver()) return
+      // The first of them may lead to a repair.
+      if ([failure, error].every((one) => faultKindOf(one) === 'damaged')) throw error
+      failed(error, undefined)
+      failure = error
     }
   }
-  /** Resolves with undefined when the reader is closed, or the time is over. */
+  /** Resolves with undefined when the reader is closed. */
   const current = async (
     endMs: number,
     signal?: AbortSignal,
@@ -50,7 +57,8 @@ export async function reopeningReader<Item>(
       })
       await opening
       const leftMs = endMs - clock.monotonicMs()
-      if (reader !== undefined || leftMs <= 0) break
+      if (reader !== undefined || isOver()) break
+      if (leftMs <= 0) throw failure
       await sleep(clock, Math.min(reopenMs, leftMs), signal)
     }
     return reader

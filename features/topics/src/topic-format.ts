@@ -1,26 +1,26 @@
 // The tables of `topics.db`, and how they agree again after a repair of the file.
 
-import { addChecksums, type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
+import { type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
 import { cursorsMax } from './limits.ts'
+import { migrations } from './migrations/index.ts'
 
 const schema = `
   CREATE TABLE logs (number INTEGER PRIMARY KEY, topic TEXT NOT NULL UNIQUE, created_ms INTEGER NOT NULL,
     first INTEGER NOT NULL, last INTEGER NOT NULL, last_ms INTEGER NOT NULL, bytes INTEGER NOT NULL) STRICT;
-  CREATE TABLE publications (id INTEGER PRIMARY KEY, time_ms INTEGER NOT NULL, body BLOB NOT NULL) STRICT;
+  CREATE TABLE publications (id INTEGER PRIMARY KEY, time_ms INTEGER NOT NULL, body BLOB NOT NULL,
+    checksum INTEGER) STRICT;
   CREATE TABLE skipped (topic TEXT NOT NULL, after INTEGER NOT NULL, last INTEGER NOT NULL) STRICT;
   CREATE TABLE readers (number INTEGER PRIMARY KEY, source TEXT NOT NULL, topic TEXT NOT NULL,
     name TEXT NOT NULL, state TEXT NOT NULL, UNIQUE (source, topic, name)) STRICT;
   CREATE TABLE unfinished (id INTEGER PRIMARY KEY AUTOINCREMENT, reader INTEGER NOT NULL,
     is_dead INTEGER NOT NULL, attempts INTEGER NOT NULL, cursor INTEGER NOT NULL, time_ms INTEGER NOT NULL,
-    sender TEXT NOT NULL, gap TEXT, body BLOB NOT NULL) STRICT;
+    sender TEXT NOT NULL, gap TEXT, body BLOB NOT NULL,
+    checksum INTEGER) STRICT;
   CREATE INDEX unfinished_by_reader ON unfinished (reader, is_dead)`
 
-const checksums = `${addChecksums('publications', 'body')}; ${addChecksums('unfinished', 'body')}`
-
 export const topicFormat: DatabaseFormat = {
-  version: 2,
-  schema: `${schema}; ${checksums}`,
-  migrations: { 1: checksums },
+  schema,
+  migrations,
   items: ['publications', 'unfinished'],
   reconcile,
 }

@@ -28,19 +28,30 @@ import {
   TileTree,
   tileWidth,
 } from '@myelin/guard/audit'
-import { Database, type DatabaseOptions, DatabasePlace, requireRoom } from '@myelin/storage'
+import {
+  checksumOf,
+  Database,
+  type DatabaseOptions,
+  DatabasePlace,
+  removeDamagedFile,
+  requireRoom,
+} from '@myelin/storage'
 import { archivedEntries, archiveOf } from './audit-archive.ts'
+import { migrations } from './migrations/index.ts'
 
-const formatVersion = 1
+/** A reader takes the earlier one too, because it leaves out the checksums: it verifies hashes. */
+const formatVersion = migrations.length + 1
 
 const schema = `
-  CREATE TABLE entry (i INTEGER PRIMARY KEY, data BLOB NOT NULL) STRICT;
+  CREATE TABLE entry (i INTEGER PRIMARY KEY, data BLOB NOT NULL, checksum INTEGER) STRICT;
   CREATE TABLE tile (
-    level INTEGER NOT NULL, number INTEGER NOT NULL, hashes BLOB NOT NULL, PRIMARY KEY (level, number)
+    level INTEGER NOT NULL, number INTEGER NOT NULL, hashes BLOB NOT NULL, checksum INTEGER,
+    PRIMARY KEY (level, number)
   ) STRICT;
-  CREATE TABLE checkpoint (size INTEGER PRIMARY KEY, note TEXT NOT NULL) STRICT;
+  CREATE TABLE checkpoint (size INTEGER PRIMARY KEY, note TEXT NOT NULL, checksum INTEGER) STRICT;
   CREATE TABLE opening (
-    i INTEGER NOT NULL, field TEXT NOT NULL, text TEXT NOT NULL, salt BLOB NOT NULL, PRIMARY KEY (i, field)
+    i INTEGER NOT NULL, field TEXT NOT NULL, text TEXT NOT NULL, salt BLOB NOT NULL, checksum INTEGER,
+    PRIMARY KEY (i, field)
   ) STRICT;
 `
 
@@ -88,7 +99,8 @@ export class AuditDatabase implements AuditReader, Disposable {
       const database = Database.read(path)
       // The reader sees one snapshot, although the log may grow in the meantime.
       database.sqlite.exec('BEGIN')
-      if (database.version !== formatVersion) throw unknownFormat(path, database.version)
+      if (database.version < 1 || database.version > formatVersion)
+        throw unknownFormat(path, database.version)
       return new AuditDatabase(path, database)
     })
   }
@@ -135,19 +147,18 @@ export class AuditDatabase implements AuditReader, Disposable {
       const entries = decodeBundle(bundle, count)
       if (!entries.ok) throw auditError('a batch is malformed')
       const first = this.#tree.size
-      const insert = this.#database.statement('INSERT INTO entry (i, data) VALUES (?, ?)')
+      const insert = this.#database.statement('INSERT INTO entry VALUES (?, ?, ?)')
       for (const [at, entry] of entries.value.entries()) {
-        insert.run(first + at, entry)
+        insert.run(first + at, entry, checksumOf(entry))
         this.#tree.append(merkleLeafHash(entry))
       }
-      const put = this.#database.statement(
-        'INSERT OR REPLACE INTO tile (level, number, hashes) VALUES (?, ?, ?)',
-      )
-      for (const { level, index, hashes } of this.#tree.takeChanged()) put.run(level, index, hashes)
+      const put = this.#database.statement('INSERT OR REPLACE INTO tile VALUES (?, ?, ?, ?)')
+      for (const { level, index, hashes } of this.#tree.takeChanged())
+        put.run(level, index, hashes, checksumOf(hashes))
       for (const { at, field, text, salt } of openings) {
         this.#database
-          .statement('INSERT INTO opening (i, field, text, salt) VALUES (?, ?, ?, ?)')
-          .run(first + at, field, text, salt)
+          .statement('INSERT INTO opening VALUES (?, ?, ?, ?, ?)')
+          .run(first + at, field, text, salt, checksumOf(salt))
       }
       return this.#tree.head()
     })
@@ -163,8 +174,8 @@ export class AuditDatabase implements AuditReader, Disposable {
       const older = 'size BETWEEN ? AND ? AND length(note) <= length(?)'
       this.#database.statement(`DELETE FROM checkpoint WHERE ${older}`).run(from, size, note)
       this.#database
-        .statement('INSERT OR IGNORE INTO checkpoint (size, note) VALUES (?, ?)')
-        .run(size, note)
+        .statement('INSERT OR IGNORE INTO checkpoint VALUES (?, ?, ?)')
+        .run(size, note, checksumOf(note))
     })
   }
 
@@ -224,6 +235,7 @@ export class AuditDatabase implements AuditReader, Disposable {
       const changes = database.run('DELETE FROM opening WHERE text = ?', [text])
       // The write-ahead log still holds the old pages.
       checkpoint(database)
+      removeDamagedFile(path)
       return changes
     })
   }
@@ -308,7 +320,7 @@ function optionsOf(path: string): DatabaseOptions {
   const inUse = `another process is writing the audit log ${path}; stop that process first`
   return {
     access: 'one-writer',
-    format: { version: formatVersion, schema, unknown: (found) => unknownFormat(path, found) },
+    format: { schema, migrations, unknown: (found) => unknownFormat(path, found) },
     pragmas: 'PRAGMA synchronous = FULL; PRAGMA secure_delete = ON',
     inUse: (cause) => auditError(inUse, cause),
   }

@@ -7,6 +7,7 @@
 
 import type { Mail } from '@myelin/fabric'
 import type { Database } from '@myelin/storage'
+import { putNote } from './note-rows.ts'
 import { RecentMails } from './recent-mails.ts'
 
 export interface Lane {
@@ -157,10 +158,10 @@ export class LaneRows {
     if (count === before) return
     const key = `${reservedPrefix}${lane.number}`
     if (count === 0) {
-      this.#database.run('DELETE FROM note WHERE key = ?', [key])
+      putNote(this.#database, key, undefined)
       this.#reserving.delete(lane)
     } else if (before > 0 || this.#reserving.size < lanesReservingMax) {
-      this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?)', [key, String(count)])
+      putNote(this.#database, key, String(count))
       this.#reserving.set(lane, count)
     }
   }

@@ -25,6 +25,7 @@ import { type Database, GroupCommit, openRepairing } from '@myelin/storage'
 import { DeadRows } from './dead-rows.ts'
 import { MailTables, openingError } from './mail-tables.ts'
 import { Names } from './names.ts'
+import { putNote } from './note-rows.ts'
 import { fillReservedNumbers, setBadRowsAside } from './row-check.ts'
 import { StoredInbox } from './stored-inbox.ts'
 import { StoredOutbox } from './stored-outbox.ts'
@@ -144,7 +145,7 @@ export class MailDatabase implements MailStore {
   notes(prefix: string): ReadonlyMap<string, string> {
     this.#commits.flush(() => this.#writeNotes())
     const rows = this.#database.rows(
-      'SELECT key, value FROM note WHERE key >= ? AND key < ? ORDER BY key',
+      'SELECT key, value, checksum FROM note WHERE key >= ? AND key < ? ORDER BY key',
       [prefix, `${prefix}\u{10ffff}`],
     )
     return new Map(rows.map(([key, value]) => [String(key), String(value)]))
@@ -226,10 +227,7 @@ export class MailDatabase implements MailStore {
   }
 
   #writeNotes(): void {
-    for (const [key, value] of this.#notes) {
-      if (value === undefined) this.#database.run('DELETE FROM note WHERE key = ?', [key])
-      else this.#database.run('INSERT OR REPLACE INTO note VALUES (?, ?)', [key, value])
-    }
+    for (const [key, value] of this.#notes) putNote(this.#database, key, value)
     this.#notes.clear()
   }
 

@@ -12,9 +12,10 @@ import {
   readMark,
   verifyTrees,
 } from '@myelin/storage'
+import { migrations } from './migrations/index.ts'
+import { putNote } from './note-rows.ts'
 import { reconcileMail } from './row-check.ts'
 
-const formatVersion = 2
 /** Largest file that is checked completely. A file of 128 MiB takes a fraction of a second. */
 const pagesCheckedMax = 16_384
 
@@ -22,7 +23,7 @@ const pagesCheckedMax = 16_384
 // holds as many mails as `messages` says, and its number is that of the last one.
 const schema = `
   CREATE TABLE epoch (epoch BLOB NOT NULL) STRICT;
-  CREATE TABLE note (key TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE TABLE note (key TEXT PRIMARY KEY, value TEXT NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID;
   CREATE TABLE peer (number INTEGER PRIMARY KEY, name TEXT NOT NULL) STRICT;
   CREATE TABLE type (number INTEGER PRIMARY KEY, name TEXT NOT NULL) STRICT;
   CREATE TABLE lane (lane INTEGER PRIMARY KEY, next INTEGER NOT NULL) STRICT;
@@ -44,13 +45,6 @@ const schema = `
     number INTEGER PRIMARY KEY AUTOINCREMENT, side TEXT NOT NULL, peer INTEGER NOT NULL, reason TEXT NOT NULL,
     at INTEGER NOT NULL, mail BLOB NOT NULL, checksum INTEGER NOT NULL
   ) STRICT;
-`
-
-/** Format 1 had a row for each mail. */
-const fromFormat1 = `
-  ALTER TABLE outbox ADD COLUMN messages INTEGER NOT NULL DEFAULT 1;
-  ALTER TABLE inbox ADD COLUMN messages INTEGER NOT NULL DEFAULT 1;
-  ALTER TABLE unread ADD COLUMN messages INTEGER NOT NULL DEFAULT 1;
 `
 
 /** The note with the mark beside the file, which shows whether it is a copy. */
@@ -112,11 +106,12 @@ export class MailTables implements Disposable {
     // In larger files, the checksums of the mails show damage (row-check.ts).
     const pages = Number(this.database.rows('PRAGMA page_count')[0]?.[0])
     if (pages <= pagesCheckedMax) verifyTrees(this.database.sqlite, 'quick')
+    for (const _ of this.database.iterate('SELECT value, checksum FROM note'));
     return new Uint8Array(this.database.rows('SELECT epoch FROM epoch')[0]?.[0] as Uint8Array)
   }
 
   #takePlace(mark: string): void {
-    this.database.run('INSERT OR REPLACE INTO note VALUES (?, ?)', [placeKey, leaveMark(mark)])
+    putNote(this.database, placeKey, leaveMark(mark))
   }
 
   /**
@@ -132,16 +127,16 @@ export class MailTables implements Disposable {
 
 function formatOf(path: string, random: Random): DatabaseFormat {
   return {
-    version: formatVersion,
     schema,
     fill: (database) =>
       database.run('INSERT INTO epoch VALUES (?)', [random.fill(new Uint8Array(mailEpochBytes))]),
-    migrations: { 1: fromFormat1 },
+    migrations,
     items: ['outbox', 'inbox', 'dead'],
+    itemValues: ['note'],
     reconcile: (database, incomplete) => reconcileMail(database, incomplete, random),
     unknown: (found) =>
       mailboxError(
-        `${path} has format ${found}, but this version of Myelin reads format ${formatVersion}`,
+        `${path} has format ${found}, but this version of Myelin reads format ${migrations.length + 1}`,
       ),
   }
 }

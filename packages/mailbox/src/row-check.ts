@@ -15,6 +15,7 @@ import {
   checksumOf,
   type Database,
   damage,
+  damagedChecksum,
   matchesChecksum,
   type Row,
   type Tables,
@@ -56,7 +57,7 @@ export function reconcileMail(
   incomplete: readonly string[],
   random: Random,
 ): void {
-  database.sqlite.exec(unreadWithoutMail)
+  database.sqlite.exec(`${unreadWithoutMail}; DELETE FROM note WHERE checksum = ${damagedChecksum}`)
   // Numbers may have been forgotten, and recipients take each number of an epoch only once.
   if (incomplete.includes('epoch') || incomplete.includes('lane') || incomplete.includes('peer')) {
     database.sqlite.exec(`DELETE FROM epoch;

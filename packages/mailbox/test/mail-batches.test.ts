@@ -80,7 +80,8 @@ test('the empty note of a released version reserves one number', async (t) => {
   await restart(synced, () => {
     using file = new DatabaseSync(path)
     assert.equal(
-      file.prepare("UPDATE note SET value = '' WHERE key LIKE 'reserved/%'").run().changes,
+      file.prepare("UPDATE note SET value = '', checksum = NULL WHERE key LIKE 'reserved/%'").run()
+        .changes,
       1,
     )
   })

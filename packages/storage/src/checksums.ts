@@ -31,7 +31,11 @@ export function defineChecksums(sqlite: DatabaseSync): void {
   )
 }
 
-/** The SQL of a migration that gives a table its checksums. `column` has to be its last one. */
-export function addChecksums(table: string, column: string): string {
-  return `ALTER TABLE ${table} ADD COLUMN checksum INTEGER; UPDATE ${table} SET checksum = checksum_of(${column})`
+/** The SQL of a migration that gives tables their checksums. It takes the last column of each. */
+export function addChecksums(columns: Readonly<Record<string, string>>): string {
+  const steps = Object.entries(columns).map(
+    ([table, column]) =>
+      `ALTER TABLE ${table} ADD COLUMN checksum INTEGER; UPDATE ${table} SET checksum = checksum_of(${column});`,
+  )
+  return steps.join('')
 }

@@ -17,13 +17,12 @@ export interface Tables {
 }
 
 export interface DatabaseFormat {
-  readonly version: number
-  /** Creates the tables. */
+  /** Creates the tables of the present format. */
   readonly schema: string
   /** Writes the first rows, in the transaction that creates the tables. */
   fill?(database: Tables): void
-  /** For each earlier version, the SQL that brings a file to the next one. */
-  readonly migrations?: Readonly<Record<number, string>>
+  /** The SQL that brings a file from format 1 to 2, from 2 to 3, and so on. Their number decides the present format. */
+  readonly migrations?: readonly string[]
   /** The error for a file of any other version. */
   unknown?(found: number): Error
   /**
@@ -31,6 +30,8 @@ export interface DatabaseFormat {
    * opening repairs the file.
    */
   readonly items?: readonly string[]
+  /** Further tables in which that holds for a damaged value, but not for lost rows. */
+  readonly itemValues?: readonly string[]
   /**
    * Makes the tables agree again after a repair, and deals with the rows that have `damagedChecksum`. By default,
    * those are deleted. `incomplete` names the tables that have lost rows.
@@ -39,15 +40,15 @@ export interface DatabaseFormat {
 }
 
 export function migrate(database: Tables, format: DatabaseFormat): void {
-  const { version, schema, fill, migrations = {}, unknown } = format
+  const { schema, fill, migrations = [], unknown } = format
+  const version = migrations.length + 1
   const found = database.version
-  if (found === 0 || (found < version && found in migrations))
+  if (found >= 0 && found < version)
     database.transaction(() => {
       // Another process may have done it while this one waited.
       if (database.version !== found) return
       if (found === 0) database.sqlite.exec(schema)
-      else
-        for (let at = found; at < version; at += 1) database.sqlite.exec(migrations[at] as string)
+      else for (const step of migrations.slice(found - 1)) database.sqlite.exec(step)
       database.sqlite.exec(`PRAGMA user_version = ${version}`)
       if (found === 0) fill?.(database)
     })

@@ -124,10 +124,10 @@ function isUnchanged(now: BigIntStats | undefined, before: BigIntStats | undefin
 }
 
 /** Whether the disk of a file has room, as far as its file system says. */
-export function hasRoom(path: string): boolean {
+export function hasRoom(path: string, bytes = 0): boolean {
   try {
     const { bavail, bsize } = statfsSync(dirname(path))
-    return bavail * bsize >= roomBytes
+    return bavail * bsize >= bytes + roomBytes
   } catch {
     return true
   }

@@ -73,7 +73,7 @@ export class Database implements Disposable {
     try {
       const isLocked = isFile && access === 'one-writer'
       const lock = undo.use(isLocked ? lockDatabase(path, inUse, options.lockWaitMs) : undefined)
-      if (isFile) repairKnownDamage(path, format.items, access === 'shared')
+      if (isFile) repairKnownDamage(path, format, access === 'shared')
       const database = new Database(undo.use(connect(path, options)), path, lock)
       const isKnown = isFile && wasCreated(path)
       if (isKnown && database.version === 0) throw damage('the file has no tables')

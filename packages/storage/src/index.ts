@@ -10,7 +10,13 @@ export { connectForReading, findDamage, isInUse } from './inspection.ts'
 export { lockBeside, lockDatabase } from './locks.ts'
 export { syncInThread } from './log-file.ts'
 export { leaveMark, readMark } from './place-mark.ts'
-export { hasLosses, type Repair, repairDatabase, repairedDatabases } from './repair.ts'
+export {
+  hasLosses,
+  type Repair,
+  removeDamagedFile,
+  repairDatabase,
+  repairedDatabases,
+} from './repair.ts'
 export {
   type RestoreHold,
   restoreConfirmation,
@@ -18,6 +24,6 @@ export {
   restoreHoldsName,
 } from './restore-holds.ts'
 export { openRepairing } from './self-repair.ts'
-export { createdEnding, damagedEnding, databaseEndings } from './store-files.ts'
+export { createdEnding, damagedEnding, databaseEndings, wasCreated } from './store-files.ts'
 export { isLocked, tryLock } from './try-lock.ts'
 export { verifyTrees } from './verify.ts'

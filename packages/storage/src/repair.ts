@@ -15,6 +15,7 @@ import {
 import { dirname, resolve } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { makeDatabaseFile } from '@myelin/base/system'
+import { hasRoom } from './database-place.ts'
 import { faultKindOf, forgetDamage } from './faults.ts'
 import { type Losses, salvage } from './salvage.ts'
 import { createdEnding, damagedEnding } from './store-files.ts'
@@ -52,6 +53,11 @@ export function hasLosses(repair: Repair): boolean {
   return repair === 'nothing' || repair.incomplete.length + Object.keys(repair.damaged).length > 0
 }
 
+/** Call it after an erasure, because the file from before a repair still has what was erased. */
+export function removeDamagedFile(path: string): void {
+  for (const end of ['', '-wal']) remove(path + damagedEnding + end)
+}
+
 export function noteDamagedFile(path: string): void {
   if (existsSync(path + damagedEnding)) repaired.add(resolve(path))
 }
@@ -64,6 +70,11 @@ export function repairedDatabases(): string[] {
 
 function rebuild(path: string, copy: string, next: string): Repair {
   if (!existsSync(path)) return 'nothing'
+  const bytes = 2 * (sizeOf(path) + sizeOf(`${path}-wal`))
+  if (!hasRoom(path, bytes)) {
+    const message = `the repair of ${path} needs ${Math.ceil(bytes / 1e6)} MB of free space`
+    throw Object.assign(new Error(message), { code: 'ENOSPC' })
+  }
   copyFileSync(path, copy)
   if (existsSync(`${path}-wal`)) copyFileSync(`${path}-wal`, `${copy}-wal`)
   if (!restoreLength(copy)) return 'nothing'
@@ -112,6 +123,10 @@ function replace(path: string, next: string | undefined): void {
   else renameSync(next, path)
   syncFile(dirname(path), 'folder')
   forgetDamage(path)
+}
+
+function sizeOf(path: string): number {
+  return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
 
 function remove(path: string): void {

@@ -23,7 +23,8 @@ export function salvage(from: string, to: string): Losses {
   const pragma = (name: string) =>
     Object.values(sqlite.prepare(`PRAGMA old.${name}`).get() ?? {})[0]
   sqlite.exec(`PRAGMA main.page_size = ${pragma('page_size')}; PRAGMA main.journal_mode = MEMORY;
-    PRAGMA main.synchronous = OFF; PRAGMA main.user_version = ${pragma('user_version')}`)
+    PRAGMA main.synchronous = OFF; PRAGMA main.secure_delete = ON;
+    PRAGMA main.user_version = ${pragma('user_version')}`)
   defineChecksums(sqlite)
   const schema = sqlite
     .prepare("SELECT type, sql FROM old.sqlite_schema WHERE name NOT LIKE 'sqlite%' ORDER BY rowid")

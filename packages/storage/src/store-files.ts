@@ -1,6 +1,7 @@
 // The files beside a database. One says that it was created, so that an emptied or deleted one is not taken for new.
 
 import { existsSync, statSync } from 'node:fs'
+import { basename } from 'node:path'
 import { damage } from './faults.ts'
 
 export const createdEnding = '-created'
@@ -24,7 +25,11 @@ export function wasCreated(path: string): boolean {
 export function requireStored(path: string): void {
   const size = statSync(path, { throwIfNoEntry: false })?.size
   if ((size ?? 0) >= pageBytesMin || !wasCreated(path)) return
-  throw damage(size === undefined ? 'the file is gone' : 'the file has been emptied')
+  throw damage(
+    size === undefined
+      ? `the file is gone, though ${basename(path)}${createdEnding} is there`
+      : 'the file has been emptied',
+  )
 }
 
 /** SQLite notices missing pages, but reads zeros for the rest of one. */

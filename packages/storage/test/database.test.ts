@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { Database, type DatabaseOptions, type Tables } from '../src/index.ts'
 
-const format = { version: 1, schema: 'CREATE TABLE item (n INTEGER)' }
+const format = { schema: 'CREATE TABLE item (n INTEGER)' }
 const shared: DatabaseOptions = { access: 'shared', format }
 
 function pathIn(t: TestContext): string {
@@ -30,10 +30,10 @@ test('an earlier format is migrated, and an unknown one is refused without keepi
   const path = pathIn(t)
   const fill = (database: Tables) => database.run('INSERT INTO item VALUES (7)')
   Database.open(path, { ...shared, format: { ...format, fill } })[Symbol.dispose]()
-  const migrations = { 1: 'ALTER TABLE item ADD COLUMN m DEFAULT 8' }
+  const migrations = ['ALTER TABLE item ADD COLUMN m DEFAULT 8']
   const later = {
     access: 'one-writer',
-    format: { ...format, version: 2, fill, migrations },
+    format: { ...format, fill, migrations },
   } as const
   Database.open(path, later)[Symbol.dispose]()
   assert.throws(() => Database.open(path, { ...later, format }), /its format 2 is not known/)

@@ -23,7 +23,7 @@ const schema = `CREATE TABLE item (id INTEGER PRIMARY KEY, value TEXT, checksum 
   CREATE INDEX by_sum ON item (checksum)`
 const options: DatabaseOptions = {
   access: 'one-writer',
-  format: { version: 1, schema },
+  format: { schema },
   pragmas: 'PRAGMA synchronous = OFF',
 }
 const pageBytes = 4096

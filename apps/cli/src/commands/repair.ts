@@ -38,14 +38,14 @@ export const repair = defineCommand({
 function linesOf({
   path,
   reason,
-  isDatabase,
+  isRepairable,
   losses,
   isRepaired,
   original,
   todo,
 }: RepairedFile): string[] {
   const found = `${path} is damaged: ${reason}`
-  if (!isDatabase) return [found, '  take this file from a backup']
+  if (!isRepairable) return [found, '  take this file from a backup']
   if (!isRepaired)
     return [
       found,

@@ -52,7 +52,7 @@ async function examineStores({ home, configuration }: AgentSettings): Promise<re
   const { filesInUse } = await import('@myelin/node')
   const { damagedFileLines } = await import('@myelin/node/stores')
   const { elsewhere } = await filesInUse(home, { configuration, files: [] })
-  return await damagedFileLines(home, elsewhere.values()).catch((error) => [
+  return await damagedFileLines(home, elsewhere).catch((error) => [
     {
       about: 'disk',
       state: 'warning',

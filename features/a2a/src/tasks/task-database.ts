@@ -5,19 +5,21 @@
 import { StreamResponse, Task, TaskPushNotificationConfig } from '@a2a-js/sdk'
 import { describeError, type Logger, silentLogger } from '@myelin/base'
 import { GatewayError } from '@myelin/gateway'
-import { addChecksums, checksumOf, Database, matchesChecksum } from '@myelin/storage'
+import { checksumOf, Database, matchesChecksum } from '@myelin/storage'
 import { lockWaitMs, pageBytesMax } from '../limits.ts'
+import { migrations } from '../migrations/index.ts'
 import { openStates, type TaskEvent, terminalStates } from './task-events.ts'
 import { readEvent, readHook, readTask } from './task-rows.ts'
 
 const schema = `
   CREATE TABLE task (
     id TEXT PRIMARY KEY, owner TEXT NOT NULL, context TEXT NOT NULL, state INTEGER NOT NULL,
-    changed TEXT NOT NULL, document TEXT NOT NULL
+    changed TEXT NOT NULL, document TEXT NOT NULL, checksum INTEGER
   ) STRICT, WITHOUT ROWID;
   CREATE INDEX taskOrder ON task (owner, changed DESC, id DESC);
+  CREATE INDEX taskState ON task (state);
   CREATE TABLE event (
-    task TEXT NOT NULL, number INTEGER NOT NULL, document TEXT NOT NULL, PRIMARY KEY (task, number)
+    task TEXT NOT NULL, number INTEGER NOT NULL, document TEXT NOT NULL, checksum INTEGER, PRIMARY KEY (task, number)
   ) STRICT, WITHOUT ROWID;
   CREATE TABLE hook (
     task TEXT NOT NULL, id TEXT NOT NULL, document TEXT NOT NULL, sent INTEGER NOT NULL, PRIMARY KEY (task, id)
@@ -26,8 +28,6 @@ const schema = `
     name TEXT PRIMARY KEY, task TEXT NOT NULL, value TEXT NOT NULL
   ) STRICT, WITHOUT ROWID;
 `
-
-const checksums = `${addChecksums('task', 'document')}; ${addChecksums('event', 'document')}`
 
 /** Who may see a task: the name of its caller and that of the agent that it asked. */
 export type TaskOwner = string
@@ -91,8 +91,6 @@ export class TaskDatabase implements Disposable {
   constructor(path: string | undefined, logger: Logger = silentLogger) {
     this.#logger = logger
     this.#database = open(path ?? ':memory:')
-    // The agent counts the open tasks for its health report. Earlier versions do not mind the index.
-    this.#database.sqlite.exec('CREATE INDEX IF NOT EXISTS taskState ON task (state)')
     // Tasks that have ended are checked when they are read.
     const running = this.#all(`SELECT id FROM task WHERE state IN (${openStates.join()})`)
     for (const { id } of running) this.get(id as string)
@@ -327,7 +325,7 @@ function open(path: string): Database {
   }
   return Database.open(path, {
     access: 'one-writer',
-    format: { version: 2, schema: schema + checksums, migrations: { 1: checksums }, unknown },
+    format: { schema, migrations, unknown },
     lockWaitMs,
     inUse,
   })

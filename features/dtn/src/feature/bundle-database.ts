@@ -173,7 +173,7 @@ class OpenDatabase implements Disposable {
     const pragmas = 'PRAGMA synchronous = NORMAL'
     this.database = Database.open(path, {
       access: 'shared',
-      format: { version: 1, schema, items: ['kept'] },
+      format: { schema, items: ['kept'] },
       pragmas,
     })
     this.#path = path

@@ -9,14 +9,13 @@
 import { existsSync } from 'node:fs'
 import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
-import { addChecksums, checksumOf, Database, DatabasePlace, requireRoom } from '@myelin/storage'
+import { checksumOf, Database, DatabasePlace, requireRoom } from '@myelin/storage'
 import type { GroupStore } from '../ports.ts'
+import { migrations } from './migrations/index.ts'
 
 const schema = `
-  CREATE TABLE records (key TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
+  CREATE TABLE records (key TEXT PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID;
 `
-const checksums = addChecksums('records', 'value')
-const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 /**
  * Number of log pages after which the log is written back and truncated, so that old keys do not
@@ -159,7 +158,7 @@ class OpenRecords implements Disposable {
       PRAGMA wal_autocheckpoint = ${logPagesMax}`
     this.#database = Database.open(path, {
       access: 'exclusive',
-      format,
+      format: { schema, migrations },
       pragmas,
       inUse: (cause) =>
         new Error('another process has them open; use them through that agent, or stop it', {

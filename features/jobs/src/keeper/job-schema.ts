@@ -1,32 +1,14 @@
 // The format of `jobs.sqlite`, and a job as one of its rows.
 
 import type { SQLInputValue } from 'node:sqlite'
-import { addChecksums, checksumOf, type DatabaseFormat, type Row } from '@myelin/storage'
+import { checksumOf, type DatabaseFormat, type Row } from '@myelin/storage'
 import { jobStates, type Position } from '../backend.ts'
-import { journalLane } from '../limits.ts'
+import { migrations } from '../migrations/index.ts'
 import { type JobEntry, versionedLane } from './job-entry.ts'
 import { lostSchema, reconcileJobs, valueTables } from './job-repair.ts'
-import { countParts, journalSchema, valuesSchema } from './job-values.ts'
+import { countParts, valuesSchema } from './job-values.ts'
 import { namesSchema } from './name-rows.ts'
 import { limitsSchema } from './queue-limits.ts'
-
-/** What format 2 has added, apart from two columns of `job`. */
-const additions = `
-  CREATE INDEX job_turn ON job (queue, waiting_lane, priority DESC) WHERE state = 0;
-  CREATE INDEX job_age ON job (state, queue);
-  CREATE TABLE paused (queue TEXT PRIMARY KEY) WITHOUT ROWID`
-
-/** What format 5 has added. */
-const checksums = Object.entries({
-  job: 'journal',
-  input: 'value',
-  checkpoint: 'value',
-  result: 'value',
-  part: 'parts',
-  journal: 'data',
-  name: 'labels',
-  rate: 'recent',
-}).reduce((sql, [table, column]) => `${sql}; ${addChecksums(table, column)}`, lostSchema)
 
 const schema = `
   CREATE TABLE job (
@@ -36,37 +18,22 @@ const schema = `
     state INTEGER NOT NULL, due INTEGER, attempt INTEGER NOT NULL, fence INTEGER NOT NULL,
     serial INTEGER NOT NULL, worker TEXT, started INTEGER, ended INTEGER, error TEXT,
     parts INTEGER NOT NULL, part_bytes INTEGER NOT NULL, marks TEXT, checkpoint_at INTEGER,
-    waiting_lane INTEGER, history TEXT, journal TEXT);
-  ${additions};
+    waiting_lane INTEGER, history TEXT, journal TEXT, checksum INTEGER);
+  CREATE INDEX job_turn ON job (queue, waiting_lane, priority DESC) WHERE state = 0;
+  CREATE INDEX job_age ON job (state, queue);
   CREATE INDEX job_due ON job (due) WHERE due IS NOT NULL;
+  CREATE TABLE paused (queue TEXT PRIMARY KEY) WITHOUT ROWID;
   CREATE TABLE tally (
     queue TEXT PRIMARY KEY, waiting INTEGER, delayed INTEGER, running INTEGER,
     done INTEGER, dead INTEGER, cancelled INTEGER) WITHOUT ROWID;
   ${valuesSchema};
-  ${journalSchema};
   ${limitsSchema};
   ${namesSchema};
-  ${checksums}`
-
-const fromFormat1 = `
-  ALTER TABLE job ADD COLUMN waiting_lane INTEGER;
-  ALTER TABLE job ADD COLUMN history TEXT;
-  UPDATE job SET waiting_lane = lane WHERE state = 0;
-  DROP INDEX job_turn;
-  ${additions}`
-
-const fromFormat2 = `ALTER TABLE job ADD COLUMN journal TEXT; ${journalSchema}; ${limitsSchema}`
-
-/** The jobs that have begun move to the lanes of the first version (job-versions.ts). */
-const fromFormat3 = `${namesSchema};
-  UPDATE job SET waiting_lane = waiting_lane + ${journalLane} WHERE state = 0
-    AND (journal ->> 'steps' > 0 OR journal ->> 'length' >
-      iif(json_array_length(journal, '$.children') > 0, 1, 2) * (journal ->> 'messages'))`
+  ${lostSchema}`
 
 export const format: DatabaseFormat = {
-  version: 5,
   schema,
-  migrations: { 1: fromFormat1, 2: fromFormat2, 3: fromFormat3, 4: checksums },
+  migrations,
   unknown: (found) => new Error(`its format ${found} is that of a newer Myelin`),
   items: [...valueTables, 'tally'],
   reconcile: (database) => reconcileJobs(database, countParts),

@@ -12,15 +12,14 @@ import { partsField } from '../rpc/records.ts'
 
 /** A row of `part` has the parts of one report, from the index `first` on. */
 export const valuesSchema = `
-  CREATE TABLE input (seq INTEGER PRIMARY KEY, value BLOB);
-  CREATE TABLE checkpoint (seq INTEGER PRIMARY KEY, value BLOB);
-  CREATE TABLE result (seq INTEGER PRIMARY KEY, proof BLOB NOT NULL, value BLOB);
-  CREATE TABLE part (seq INTEGER NOT NULL, first INTEGER NOT NULL, parts BLOB NOT NULL, UNIQUE (seq, first))`
-
-export const journalSchema = `
+  CREATE TABLE input (seq INTEGER PRIMARY KEY, value BLOB, checksum INTEGER);
+  CREATE TABLE checkpoint (seq INTEGER PRIMARY KEY, value BLOB, checksum INTEGER);
+  CREATE TABLE result (seq INTEGER PRIMARY KEY, proof BLOB NOT NULL, value BLOB, checksum INTEGER);
+  CREATE TABLE part (
+    seq INTEGER NOT NULL, first INTEGER NOT NULL, parts BLOB NOT NULL, checksum INTEGER, UNIQUE (seq, first));
   CREATE TABLE journal (
     seq INTEGER NOT NULL, number INTEGER NOT NULL, kind INTEGER NOT NULL, name TEXT NOT NULL,
-    at INTEGER NOT NULL, data BLOB, UNIQUE (seq, number))`
+    at INTEGER NOT NULL, data BLOB, checksum INTEGER, UNIQUE (seq, number))`
 
 const fromIndex = `SELECT first, parts, checksum FROM part WHERE seq = ?1
   AND first >= (SELECT max(first) FROM part WHERE seq = ?1 AND first <= ?2) ORDER BY first`

@@ -14,7 +14,7 @@ import type { JobEntry } from './job-entry.ts'
 import type { Write } from './job-values.ts'
 
 export const namesSchema =
-  'CREATE TABLE name (seq INTEGER PRIMARY KEY, words TEXT NOT NULL, key TEXT, labels TEXT)'
+  'CREATE TABLE name (seq INTEGER PRIMARY KEY, words TEXT NOT NULL, key TEXT, labels TEXT, checksum INTEGER)'
 
 /** The jobs that one statement returns, so that a word that all jobs have costs little. */
 const batchLength = 256

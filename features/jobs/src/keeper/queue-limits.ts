@@ -5,7 +5,7 @@ import type { RateWindow } from '../rate-window.ts'
 import type { Write } from './job-values.ts'
 
 export const limitsSchema = `
-  CREATE TABLE rate (queue TEXT PRIMARY KEY, recent TEXT NOT NULL);
+  CREATE TABLE rate (queue TEXT PRIMARY KEY, recent TEXT NOT NULL, checksum INTEGER);
   CREATE TABLE ordering (number INTEGER PRIMARY KEY, key TEXT NOT NULL, id TEXT NOT NULL UNIQUE);
   CREATE INDEX ordering_key ON ordering (key)`
 

@@ -12,6 +12,7 @@ import {
   openRepairing,
   type Row,
   readMark,
+  removeDamagedFile,
   type Statement,
 } from '@myelin/storage'
 import { VaultError } from '../errors.ts'
@@ -133,6 +134,7 @@ export class VaultDatabase implements VaultStore {
       const isErasing = this.#hasErased && pages('page_count') <= smallPagesMax
       if (isErasing || pages('freelist_count') >= freeShareMax * pages('page_count'))
         sqlite.exec('VACUUM')
+      if (this.#hasErased) removeDamagedFile(sqlite.location() as string)
       this.#hasErased = false
       this.#database.checkpoint()
     } catch (cause) {

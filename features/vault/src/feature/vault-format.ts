@@ -1,9 +1,11 @@
 // The tables in the file of a vault.
 
-import { addChecksums, type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
+import { type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
+import { migrations } from '../migrations/index.ts'
 
-const firstTables = `
-  CREATE TABLE record (name TEXT PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID;
+/** `note` is the journal, and `key_page` has the encrypted pages of the index of keys. */
+const schema = `
+  CREATE TABLE record (name TEXT PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID;
   CREATE TABLE log (number INTEGER PRIMARY KEY, writer BLOB NOT NULL, instance BLOB NOT NULL) STRICT;
   CREATE TABLE log_end (
     log INTEGER NOT NULL, seq INTEGER NOT NULL, id BLOB NOT NULL, stamp INTEGER NOT NULL,
@@ -11,7 +13,7 @@ const firstTables = `
   ) STRICT, WITHOUT ROWID;
   CREATE TABLE batch (
     place INTEGER PRIMARY KEY, log INTEGER NOT NULL, seq INTEGER NOT NULL, id BLOB NOT NULL,
-    head BLOB NOT NULL, signature BLOB NOT NULL, content BLOB NOT NULL
+    head BLOB NOT NULL, signature BLOB NOT NULL, content BLOB NOT NULL, checksum INTEGER
   ) STRICT;
   CREATE INDEX batch_seq ON batch (log, seq);
   CREATE INDEX batch_permits ON batch (log) WHERE substr(content, 1, 1) = x'02';
@@ -19,37 +21,21 @@ const firstTables = `
     name BLOB NOT NULL, slot INTEGER NOT NULL, stamp INTEGER NOT NULL, place INTEGER NOT NULL,
     at INTEGER NOT NULL, PRIMARY KEY (name, slot)
   ) STRICT, WITHOUT ROWID;
-`
-
-/** The journal, and the encrypted pages of the index of keys. Both may begin empty in a full vault. */
-const secondTables = `
+  CREATE INDEX cell_updates ON cell (name) WHERE slot < 0;
   CREATE TABLE note (
-    series INTEGER NOT NULL, place INTEGER NOT NULL, step INTEGER NOT NULL, value BLOB NOT NULL,
+    series INTEGER NOT NULL, place INTEGER NOT NULL, step INTEGER NOT NULL, value BLOB NOT NULL, checksum INTEGER,
     PRIMARY KEY (series, place, step)
   ) STRICT, WITHOUT ROWID;
-  CREATE TABLE key_page (number INTEGER PRIMARY KEY, sealed BLOB NOT NULL) STRICT;
+  CREATE TABLE key_page (number INTEGER PRIMARY KEY, sealed BLOB NOT NULL, checksum INTEGER) STRICT;
 `
-
-/** A file of this version can also hold trimmed batches, checkpoints and owners, which earlier ones misread. */
-const thirdTables = 'CREATE INDEX IF NOT EXISTS cell_updates ON cell (name) WHERE slot < 0;'
-
-const checksums = Object.entries({
-  record: 'value',
-  batch: 'content',
-  note: 'value',
-  key_page: 'sealed',
-})
-  .map(([table, column]) => addChecksums(table, column))
-  .join(';')
 
 /** The records that a repair leaves: the highest position that had a batch, and that the entries have to be computed anew. */
 export const sizeRecord = 'size'
 export const unmergedRecord = 'unmerged'
 
 export const vaultFormat: DatabaseFormat = {
-  version: 4,
-  schema: firstTables + secondTables + thirdTables + checksums,
-  migrations: { 1: secondTables, 2: thirdTables, 3: checksums },
+  schema,
+  migrations,
   items: ['batch'],
   reconcile,
 }

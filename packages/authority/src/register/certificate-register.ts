@@ -104,7 +104,7 @@ export class CertificateRegister implements Disposable {
     try {
       const database = Database.open(path, {
         access: 'shared',
-        format: { version: formatVersion, schema, unknown: unknownFormat },
+        format: { schema, unknown: unknownFormat },
         pragmas: 'PRAGMA synchronous = FULL; PRAGMA foreign_keys = ON',
         busyMs: storeBusyMs,
       })

@@ -29,7 +29,8 @@ export class BackupWriter implements AsyncDisposable {
   readonly #home: string
   readonly #target: string
   readonly #key: BackupKey | undefined
-  #scratch: string | undefined
+  /** The folders for plain copies, by the folders that they are in. */
+  readonly #scratches = new Map<string, string>()
 
   constructor(home: string, target: string, key: BackupKey | undefined) {
     this.#home = home
@@ -51,7 +52,8 @@ export class BackupWriter implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#scratch !== undefined) await rm(this.#scratch, { recursive: true, force: true })
+    for (const scratch of this.#scratches.values())
+      await rm(scratch, { recursive: true, force: true })
   }
 
   async #save(source: Source, held: DatabaseView | undefined): Promise<void> {
@@ -80,19 +82,21 @@ export class BackupWriter implements AsyncDisposable {
 
   async #scratchFor(path: string): Promise<string> {
     const needed = (await sizeOf(path)) + spareBytes
-    const fits = async (folder: string) => {
+    for (const [folder, name] of [
+      [this.#home, 'backup'],
+      [tmpdir(), 'myelin-backup'],
+    ] as const) {
       const { bavail, bsize } = await statfs(folder)
-      return bavail * bsize >= needed
+      if (bavail * bsize < needed) continue
+      const scratch =
+        this.#scratches.get(folder) ?? (await makePartial(join(folder, name)).catch(() => {}))
+      if (scratch === undefined) continue
+      this.#scratches.set(folder, scratch)
+      return scratch
     }
-    const isInHome = await fits(this.#home)
-    const inTemporary = () => makePartial(join(tmpdir(), 'myelin-backup'))
-    this.#scratch ??= await (isInHome
-      ? makePartial(join(this.#home, 'backup')).catch(inTemporary)
-      : inTemporary())
-    if (await fits(this.#scratch)) return this.#scratch
     const megabytes = Math.ceil(needed / 1e6)
     throw new Error(
-      `its encryption needs ${megabytes} MB of free space in ${dirname(this.#scratch)}`,
+      `its encryption needs ${megabytes} MB of free space in ${this.#home} or ${tmpdir()}`,
     )
   }
 }

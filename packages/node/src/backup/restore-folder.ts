@@ -223,7 +223,7 @@ async function renewHomes(
     )
   if (audit !== undefined)
     todo.push(
-      `The setting audit.file named ${audit}; if a log is there, move it away before you start the agent.`,
+      `The setting audit.file named ${audit}; if a log is there, move it away, with the files whose names begin like its own, before you start the agent.`,
     )
   return { todo, trustTodo, withdrawn }
 }

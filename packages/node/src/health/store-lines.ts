@@ -15,7 +15,7 @@ export function storeLines(home: string): FeatureHealth[] {
         check: 'repaired',
         state: 'warning',
         says: `${path} was damaged, and has been repaired; items that could not be read are lost`,
-        mend: `check the disk, then delete ${path}${damagedEnding}`,
+        mend: `check the disk, then delete ${path}${damagedEnding}*`,
       }),
     ),
   ]

@@ -22,7 +22,6 @@ import { type DocumentReader, describeError, Mutex, type SharedEntries } from '@
 import { NodeError } from '@myelin/feature'
 import type { DocumentForm } from '@myelin/identity'
 import {
-  addChecksums,
   checksumOf,
   Database,
   faultKindOf,
@@ -30,6 +29,7 @@ import {
   requireInPlace,
   syncInThread,
 } from '@myelin/storage'
+import { migrations } from '../migrations/index.ts'
 import { HomeEntries } from './home-entries.ts'
 
 export const homeDatabaseName = 'home.db'
@@ -37,15 +37,13 @@ const busyMs = 10_000
 
 // Numbers rise with each change and are never reused. An entry without text was removed.
 const schema = `
-  CREATE TABLE IF NOT EXISTS entry (
-    number INTEGER PRIMARY KEY AUTOINCREMENT, document TEXT NOT NULL, key TEXT NOT NULL, text TEXT, UNIQUE (document, key)
+  CREATE TABLE entry (
+    number INTEGER PRIMARY KEY AUTOINCREMENT, document TEXT NOT NULL, key TEXT NOT NULL, text TEXT, checksum INTEGER,
+    UNIQUE (document, key)
   ) STRICT;
-  CREATE INDEX IF NOT EXISTS entry_order ON entry (document, number);
-  CREATE INDEX IF NOT EXISTS entry_removed ON entry (document, number) WHERE text IS NULL;
+  CREATE INDEX entry_order ON entry (document, number);
+  CREATE INDEX entry_removed ON entry (document, number) WHERE text IS NULL;
 `
-
-const checksums = addChecksums('entry', 'text')
-const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 export class HomeDatabase {
   readonly #folder: string
@@ -83,7 +81,7 @@ export class HomeDatabase {
       const pragmas = 'PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON'
       database = Database.open(path, {
         access: 'shared',
-        format,
+        format: { schema, migrations },
         pragmas,
         busyMs,
       })

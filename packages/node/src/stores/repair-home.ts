@@ -36,27 +36,26 @@ export async function repairHome({
   elsewhere,
   acceptsLosses,
 }: RepairOptions): Promise<RepairedFile[]> {
-  const damaged = await damagedFiles(folder, elsewhere.values())
+  const damaged = await damagedFiles(folder, elsewhere)
   const used =
-    damaged.length === 0 ? undefined : (await databasesOf(folder, elsewhere.values())).find(isInUse)
+    damaged.length === 0 ? undefined : (await databasesOf(folder, elsewhere)).find(isInUse)
   if (used !== undefined)
     throw new NodeError('NODE_HOME', `a process has ${used} open; stop the agent first`, {
       kind: 'usage',
     })
   const repaired: RepairedFile[] = []
   for (const file of damaged) {
-    const { path, isDatabase } = file
-    const repair = isDatabase ? repairDatabase(path, () => false) : 'nothing'
-    const isRepaired = isDatabase && (acceptsLosses || !hasLosses(repair))
+    const { path, isRepairable } = file
+    const accepts = (repair: Repair): boolean => acceptsLosses || !hasLosses(repair)
     // This comes first, so that a crash leaves no incomplete trust store that serves peers.
-    const isHeld = isRepaired && hasLosses(repair) && basename(path) === homeDatabaseName
+    const isTrust = acceptsLosses && isRepairable && basename(path) === homeDatabaseName
+    const isHeld = isTrust && hasLosses(repairDatabase(path, () => false))
     if (isHeld) await addTodo(dirname(path), trustedAgain)
-    if (isRepaired) repairDatabase(path, () => true)
-    const todo = isHeld
-      ? trustedAgain
-      : isRepaired && hasLosses(repair)
-        ? await followUp(path, elsewhere, folder)
-        : undefined
+    const repair = isRepairable ? repairDatabase(path, accepts) : 'nothing'
+    const isRepaired = isRepairable && accepts(repair)
+    const next =
+      isRepaired && hasLosses(repair) ? await followUp(path, elsewhere, folder) : undefined
+    const todo = isHeld ? trustedAgain : next
     const original =
       isRepaired && existsSync(path + damagedEnding) ? path + damagedEnding : undefined
     repaired.push({ ...file, losses: lossesOf(repair), isRepaired, original, todo })

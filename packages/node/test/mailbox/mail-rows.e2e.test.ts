@@ -80,7 +80,7 @@ test('an agent starts with damaged rows in its mailbox and its relay, and names 
   using folder = newFolder()
   const options = { name: 'alice', home: folder.path, relay: { isOn: true } }
   await (await createAgent(options)).close()
-  const note = "INSERT INTO note VALUES ('sent/a/b', '{')"
+  const note = "INSERT INTO note VALUES ('sent/a/b', '{', NULL)"
   await damagedFile(join(folder.path, 'mail', 'mail.db'), `${secondRows}; ${note}`)
   await damagedFile(join(folder.path, 'mail', 'relay.db'), secondRows)
   const events: string[] = []

@@ -25,7 +25,8 @@ export const letterSchema = `
     cursor INTEGER PRIMARY KEY AUTOINCREMENT, side TEXT NOT NULL, id TEXT NOT NULL, box TEXT NOT NULL,
     other TEXT NOT NULL, host TEXT NOT NULL, owner TEXT NOT NULL, state TEXT NOT NULL, address TEXT NOT NULL,
     note TEXT NOT NULL, thread TEXT NOT NULL, chain TEXT NOT NULL, hops INTEGER NOT NULL, sentMs INTEGER NOT NULL,
-    changedMs INTEGER NOT NULL, trace TEXT NOT NULL, parcel BLOB NOT NULL, UNIQUE (side, id, box, host)
+    changedMs INTEGER NOT NULL, trace TEXT NOT NULL, parcel BLOB NOT NULL, checksum INTEGER,
+    UNIQUE (side, id, box, host)
   ) STRICT;
   CREATE INDEX letter_box ON letter (side, box, state, cursor);
   CREATE INDEX letter_state ON letter (side, state, cursor);

@@ -5,9 +5,10 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Logger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import { addChecksums, Database } from '@myelin/storage'
+import { Database } from '@myelin/storage'
 import type { LetterState } from '../../assistant.ts'
 import type { Lease } from '../../leases.ts'
+import { migrations } from '../../migrations/index.ts'
 import { AsideRows } from './aside-rows.ts'
 import { repairDatabase } from './database-repair.ts'
 import { LetterRows, letterSchema } from './letter-rows.ts'
@@ -27,11 +28,11 @@ const schema = `
   ) STRICT;
   CREATE TABLE news (host TEXT NOT NULL, letter TEXT NOT NULL, state TEXT NOT NULL, PRIMARY KEY (host, letter, state)) STRICT;
   CREATE TABLE fact (name TEXT PRIMARY KEY, value INTEGER NOT NULL) STRICT;
+  CREATE TABLE seat_claim (
+    name TEXT PRIMARY KEY, wanted TEXT NOT NULL, folder TEXT NOT NULL, session INTEGER NOT NULL, process INTEGER NOT NULL
+  ) STRICT;
   ${letterSchema}
 `
-
-const checksums = addChecksums('letter', 'parcel')
-const format = { version: 2, schema: schema + checksums, migrations: { 1: checksums } }
 
 export interface AssistantRow {
   readonly id: AgentId
@@ -74,7 +75,7 @@ export class MachineDatabase implements Disposable {
   constructor(path: string | undefined, logger: Logger) {
     this.#file = Database.open(path ?? ':memory:', {
       access: 'one-writer',
-      format,
+      format: { schema, migrations },
       pragmas: 'PRAGMA synchronous = FULL',
       inUse: (cause) => {
         const message = `another process has the assistants in ${path} open; join through that agent with "myelin mcp", stop it, or use another home`

@@ -1,5 +1,5 @@
-// Whose name each assistant's is: the folder in which it worked, and the name that it asked for. The
-// table is no part of the format, so version 0.1 still opens the file. None of it leaves the machine.
+// Whose name each assistant's is: the folder in which it worked, and the name that it asked for.
+// None of it leaves the machine.
 
 import type { DatabaseSync } from 'node:sqlite'
 
@@ -17,11 +17,6 @@ export class SeatClaims {
 
   constructor(database: DatabaseSync) {
     this.#database = database
-    database.exec(`
-      CREATE TABLE IF NOT EXISTS seat_claim (
-        name TEXT PRIMARY KEY, wanted TEXT NOT NULL, folder TEXT NOT NULL,
-        session INTEGER NOT NULL, process INTEGER NOT NULL
-      ) STRICT`)
   }
 
   /** Damaged numbers are read as reals, which cannot throw. */
