@@ -12,6 +12,7 @@ const copies: readonly (readonly [files: string, before: RegExp])[] = [
   ['package-lock.json', /"name": "myelin",\s+"version": "/],
   ['sdks/python/pyproject.toml', /^version = "/],
   ['sdks/rust/Cargo.toml', /^version = "/],
+  ['sdks/java/pom.xml', /^ {2}<version>/],
   ['plugins/*/.*-plugin/plugin.json', /"version": "/],
   ['deploy/{Dockerfile,**/*.yaml}', /\bmyelin:/],
   ['{README.md,docs/**/*.md,{examples,sdks}/*/README.md}', /\bmyelin-/],

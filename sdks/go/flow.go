@@ -2,7 +2,6 @@ package myelin
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 	"sync"
 )
@@ -71,7 +70,7 @@ func (v *Values) Next(target any) error {
 	if err != nil {
 		return err
 	}
-	return json.Unmarshal(value.payload, target)
+	return Unmarshal(value.payload, target)
 }
 
 // Close ends the method.

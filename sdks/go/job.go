@@ -117,5 +117,5 @@ func decodeValue(value json.RawMessage, target any) error {
 	if value == nil {
 		value = json.RawMessage("null")
 	}
-	return json.Unmarshal(value, target)
+	return Unmarshal(value, target)
 }

@@ -2,7 +2,6 @@ package myelin
 
 import (
 	"context"
-	"encoding/json"
 )
 
 // Send sends a message to a peer, by its agent id or its name. Without options it may be lost; see
@@ -119,13 +118,13 @@ func (c *connection) call(ctx context.Context, method string, parameters, result
 func methodFrame(op byte, method string, parameters any) (f *frame, err error) {
 	f = &frame{op: op, typ: method}
 	if parameters != nil {
-		f.payload, err = json.Marshal(parameters)
+		f.payload, err = marshal(parameters)
 	}
 	return f, err
 }
 
 func decode(answer *frame, target any) error {
-	if err := json.Unmarshal(answer.payload, target); err != nil {
+	if err := Unmarshal(answer.payload, target); err != nil {
 		return &Error{Code: CodeProtocol, Message: err.Error(), Kind: "protocol"}
 	}
 	return nil

@@ -68,9 +68,9 @@ func encodeOptions(options []Option) (string, error) {
 			text = append(text, ',')
 		}
 		name, _ := json.Marshal(option.name)
-		value, err := json.Marshal(option.value)
+		value, err := marshal(option.value)
 		if err != nil {
-			return "", &Error{Code: CodeProtocol, Message: err.Error(), Kind: "usage"}
+			return "", err
 		}
 		text = append(append(append(text, name...), ':'), value...)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -219,5 +220,5 @@ func (j *RunningJob) finish(result any, err error) {
 	if refusal, isKnown := err.(*Error); isKnown && refusal.Code == CodeRefused {
 		reason = refusal.Message
 	}
-	_ = j.connection.call(j.connection.ctx, "job-finish", map[string]any{"run": j.run, "error": reason, "isFinal": isFinal}, nil)
+	_ = j.connection.call(j.connection.ctx, "job-finish", map[string]any{"run": j.run, "error": strings.ToValidUTF8(reason, "\uFFFD"), "isFinal": isFinal}, nil)
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { cpSync, globSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
+import { javaLibraries } from '@myelin/fixtures/java-libraries'
 import { compliance, missingTools } from '../../compliance/compliance.ts'
 import { inFolder, readmeBlock, runIn } from '../../compliance/example.ts'
 import { streamOutcomes } from '../../compliance/unfinished-streams.ts'
@@ -9,7 +10,8 @@ import { streamOutcomes } from '../../compliance/unfinished-streams.ts'
 const folder = resolve(import.meta.dirname, '..')
 const built = resolve(folder, '../../dist/sdks/java')
 const sources = globSync('{src/myelin,compliance}/*.java', { cwd: folder })
-const needs = ['java', 'javac']
+const needs = ['java', 'javac', 'mvn']
+const libraries = missingTools(needs) ? '' : javaLibraries()
 /** Short programs end before the optimizing compiler has paid off. */
 const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
 
@@ -22,11 +24,13 @@ compliance({
     ...quick.map((flag) => `-J${flag}`),
     '-Xlint:all',
     '-Werror',
+    '-cp',
+    libraries,
     '-d',
     built,
     ...sources,
   ],
-  driver: ['java', ...quick, '-cp', built, 'Driver'],
+  driver: ['java', ...quick, '-cp', `${built}:${libraries}`, 'Driver'],
 })
 
 test(
@@ -34,7 +38,8 @@ test(
   { tags: ['slow'], skip: missingTools(needs) },
   () =>
     inFolder(async (place) => {
-      cpSync(join(folder, 'src'), join(place, 'src'), { recursive: true })
+      for (const name of ['src', 'pom.xml'])
+        cpSync(join(folder, name), join(place, name), { recursive: true })
       writeFileSync(join(place, 'Greeting.java'), readmeBlock(folder, 'java'))
       assert.equal(await runIn(place, ['sh', '-ec', readmeBlock(folder, 'sh')]), 'Hello, Alice\n')
     }),
@@ -72,9 +77,18 @@ test(
   () =>
     inFolder(async (place) => {
       writeFileSync(join(place, 'Closing.java'), closing)
-      await runIn(place, ['javac', '-d', '.', '-sourcepath', join(folder, 'src'), 'Closing.java'])
+      await runIn(place, [
+        'javac',
+        '-cp',
+        libraries,
+        '-d',
+        '.',
+        '-sourcepath',
+        join(folder, 'src'),
+        'Closing.java',
+      ])
       const outcomes = await streamOutcomes((invitation) =>
-        runIn(place, ['java', ...quick, '-cp', '.', 'Closing', invitation]),
+        runIn(place, ['java', ...quick, '-cp', `.:${libraries}`, 'Closing', invitation]),
       )
       assert.deepEqual(outcomes, ['', 'whole', 'SESSION_STREAM_RESET'])
     }),

@@ -1,147 +1,98 @@
-//! As much JSON as the protocol needs.
+//! Takes JSON texts apart and puts them together, without converting the values in them.
 
 use crate::Error;
+use serde::de::{Deserializer, Visitor};
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+use std::fmt;
 
 /// A text with quotes and escapes.
 pub fn quote(text: &str) -> String {
-    let mut quoted = String::from("\"");
-    for one in text.chars() {
-        match one {
-            '"' | '\\' => quoted.extend(['\\', one]),
-            '\0'..='\x1f' => quoted.push_str(&format!("\\u{:04x}", u32::from(one))),
-            _ => quoted.push(one),
-        }
-    }
-    quoted + "\""
+    serde_json::Value::from(text).to_string()
 }
 
 /// A list of texts.
 pub fn list(texts: &[&str]) -> String {
-    let quoted: Vec<String> = texts.iter().map(|text| quote(text)).collect();
-    format!("[{}]", quoted.join(","))
+    serde_json::Value::from(texts).to_string()
 }
 
 /// The text or number under a name of an object, without quotes and escapes.
 pub fn field(json: &str, name: &str) -> Option<String> {
-    let (mut depth, mut at) = (0, 0);
-    while at < json.len() {
-        match json.as_bytes()[at] {
-            b'{' | b'[' => depth += 1,
-            b'}' | b']' => depth -= 1,
-            b'"' => {
-                let (text, length) = unquote(&json[at + 1..])?;
-                at += length;
-                let value = json[at + 1..]
-                    .strip_prefix(':')
-                    .filter(|_| depth == 1 && text == name);
-                if let Some(value) = value {
-                    return match value.strip_prefix('"') {
-                        Some(quoted) => unquote(quoted).map(|(text, _)| text),
-                        None => value.split([',', '}', ']']).next().map(str::to_owned),
-                    };
-                }
-            }
-            _ => {}
-        }
-        at += 1;
+    let value = member(json, name)?;
+    Some(text_of(value).unwrap_or_else(|| value.to_owned()))
+}
+
+/// A JSON text without its quotes and escapes. An error of the agent may be cut in the middle of a surrogate
+/// pair, whose half is replaced.
+pub fn text_of(json: &str) -> Option<String> {
+    let mut reader = serde_json::Deserializer::from_str(json);
+    reader.deserialize_bytes(Lossy).ok()
+}
+
+struct Lossy;
+
+impl Visitor<'_> for Lossy {
+    type Value = String;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
+        formatter.write_str("a text")
     }
-    None
+
+    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<String, E> {
+        Ok(String::from_utf8_lossy(bytes).into_owned())
+    }
 }
 
 /// The JSON text of the value under a name of an object.
 pub fn member<'a>(json: &'a str, name: &str) -> Option<&'a str> {
-    let key = quote(name);
-    items(json).into_iter().find_map(|pair| {
-        Some(
-            pair.strip_prefix(&key)?
-                .trim_start()
-                .strip_prefix(':')?
-                .trim_start(),
-        )
-    })
+    members(json).remove(name)
 }
 
-/// The JSON texts of the elements of a list, or the pairs of an object.
+/// The JSON texts of the values of an object.
+pub fn members(json: &str) -> BTreeMap<String, &str> {
+    let pairs: BTreeMap<String, &RawValue> = serde_json::from_str(json).unwrap_or_default();
+    let texts = pairs.into_iter().map(|(name, one)| (name, one.get()));
+    texts.collect()
+}
+
+/// The JSON texts of the elements of a list.
 pub fn items(json: &str) -> Vec<&str> {
-    let mut rest = json.trim().strip_prefix(['[', '{']).unwrap_or_default();
-    let mut found = Vec::new();
-    while let Some(end) = value_end(rest).filter(|end| *end < rest.len()) {
-        found.extend(Some(rest[..end].trim()).filter(|item| !item.is_empty()));
-        rest = &rest[end + 1..];
-    }
-    found
+    let items: Vec<&RawValue> = serde_json::from_str(json).unwrap_or_default();
+    items.into_iter().map(RawValue::get).collect()
 }
 
 /// An object with pairs whose values are JSON, and then those of another, which may be an empty text.
 pub fn object(given: &str, pairs: &[(&str, &str)]) -> Result<String, Error> {
-    let invalid =
-        |what: &str| Error::new("DOOR_PROTOCOL", &format!("{what} must be one JSON value"));
-    let given = given.trim();
-    if !(given.is_empty() || given.starts_with('{') && given.ends_with('}') && is_one(given)) {
-        return Err(Error::new(
-            "DOOR_PROTOCOL",
-            "the options must be a JSON object, or empty",
-        ));
-    }
     let mut all = Vec::new();
     for (name, value) in pairs {
-        if !is_one(value) {
-            return Err(invalid(name));
-        }
+        require_one(name, value)?;
         all.push(format!("\"{name}\":{value}"));
     }
-    all.extend(items(given).into_iter().map(str::to_owned));
+    let given = given.trim();
+    if !given.is_empty() {
+        let inner = given
+            .strip_prefix('{')
+            .and_then(|rest| rest.strip_suffix('}'));
+        let Some(inner) = inner.filter(|_| is_one(given)).map(str::trim) else {
+            let message = "the options must be a JSON object, or empty";
+            return Err(Error::new("DOOR_PROTOCOL", message));
+        };
+        all.extend((!inner.is_empty()).then(|| inner.to_owned()));
+    }
     Ok(format!("{{{}}}", all.join(",")))
 }
 
-/// Whether it cannot reach into what stands around it. The agent checks the rest.
+/// Whether it is one JSON value, which cannot reach into what stands around it.
 pub fn is_one(value: &str) -> bool {
-    !value.trim().is_empty() && value_end(value) == Some(value.len())
+    serde_json::from_str::<&RawValue>(value).is_ok()
 }
 
-/// Where the first comma or closing bracket outside of the first value stands, or the end.
-fn value_end(json: &str) -> Option<usize> {
-    let (mut depth, mut is_text, mut is_escaped) = (0, false, false);
-    for (at, byte) in json.bytes().enumerate() {
-        match byte {
-            _ if is_escaped => is_escaped = false,
-            b'\\' if is_text => is_escaped = true,
-            b'"' => is_text = !is_text,
-            _ if is_text => {}
-            b'{' | b'[' => depth += 1,
-            b',' | b'}' | b']' if depth == 0 => return Some(at),
-            b'}' | b']' => depth -= 1,
-            _ => {}
-        }
-    }
-    (depth == 0 && !is_text).then_some(json.len())
-}
-
-/// Reads a text up to its closing quote. Returns its length in the source, too, with the quote.
-pub fn unquote(source: &str) -> Option<(String, usize)> {
-    let mut text = String::new();
-    let mut rest = source.char_indices();
-    while let Some((at, one)) = rest.next() {
-        match one {
-            '"' => return Some((text, at + 1)),
-            '\\' => match rest.next()?.1 {
-                'n' => text.push('\n'),
-                'r' => text.push('\r'),
-                't' => text.push('\t'),
-                'b' => text.push('\x08'),
-                'f' => text.push('\x0c'),
-                'u' => {
-                    let digits: String = rest.by_ref().take(4).map(|(_, digit)| digit).collect();
-                    let code = u32::from_str_radix(&digits, 16).ok()?;
-                    // The agent escapes only control characters and halves of broken pairs.
-                    text.push(char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER));
-                }
-                other => text.push(other),
-            },
-            _ => text.push(one),
-        }
-    }
-    None
+/// Fails with the position of the mistake unless it is one JSON value.
+pub fn require_one(name: &str, value: &str) -> Result<(), Error> {
+    let refusal = |error| format!("{name} must be one JSON value: {error}");
+    serde_json::from_str::<&RawValue>(value)
+        .map(drop)
+        .map_err(|error| Error::new("DOOR_PROTOCOL", &refusal(error)))
 }
 
 #[cfg(test)]

@@ -4,7 +4,6 @@
 //! program, and [`Agent::connect`] connects with one that is running. Functions wait until they are done; an
 //! agent can be used from many threads at once.
 
-mod base64;
 mod channel;
 mod drain;
 mod error;

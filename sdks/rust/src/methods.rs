@@ -15,8 +15,9 @@ pub mod topics;
 #[rustfmt::skip]
 pub mod vaults;
 
-use crate::json::{is_one, items, quote, unquote};
-use crate::{base64, Agent, Error, Signal, Values};
+use crate::json::{field, items, members, quote, require_one, text_of};
+use crate::{Agent, Error, Signal, Values};
+use base64::prelude::{Engine, BASE64_STANDARD};
 use std::collections::BTreeMap;
 
 /// A value of any type, as its JSON text. The default is `null`.
@@ -120,11 +121,7 @@ pub(crate) struct Fields<'a>(BTreeMap<String, &'a str>);
 
 impl<'a> Fields<'a> {
     fn of(json: &'a str) -> Fields<'a> {
-        let pair = |item: &'a str| {
-            let (name, length) = unquote(item.strip_prefix('"')?)?;
-            Some((name, item[length + 1..].split_once(':')?.1.trim()))
-        };
-        Fields(items(json).into_iter().filter_map(pair).collect())
+        Fields(members(json))
     }
 
     fn get<T: Decode>(&self, name: &str) -> T {
@@ -144,7 +141,8 @@ macro_rules! scalars {
 
         impl Decode for $scalar {
             fn decode(json: &str) -> $scalar {
-                json.parse().unwrap_or_default()
+                let tagged = || field(json, "$float")?.parse().ok();
+                json.parse().ok().or_else(tagged).unwrap_or_default()
             }
         }
     )*};
@@ -170,16 +168,14 @@ impl Encode for String {
 
 impl Decode for String {
     fn decode(json: &str) -> String {
-        let text = json.strip_prefix('"').and_then(unquote);
-        text.unwrap_or_default().0
+        text_of(json).unwrap_or_default()
     }
 }
 
 impl Encode for Json {
     fn encode(&self) -> Result<Option<String>, Error> {
-        let invalid = || Error::new("DOOR_PROTOCOL", "a Json must be one JSON value");
-        let json = is_one(&self.0).then(|| self.0.clone());
-        json.map(Some).ok_or_else(invalid)
+        require_one("a Json", &self.0)?;
+        Ok(Some(self.0.clone()))
     }
 }
 
@@ -191,13 +187,15 @@ impl Decode for Json {
 
 impl Encode for Vec<u8> {
     fn encode(&self) -> Result<Option<String>, Error> {
-        Ok(Some(format!("{{\"$bytes\":\"{}\"}}", base64::encode(self))))
+        let text = BASE64_STANDARD.encode(self);
+        Ok(Some(format!("{{\"$bytes\":\"{text}\"}}")))
     }
 }
 
 impl Decode for Vec<u8> {
     fn decode(json: &str) -> Vec<u8> {
-        base64::decode(&Fields::of(json).get::<String>("$bytes"))
+        let text = field(json, "$bytes").unwrap_or_default();
+        BASE64_STANDARD.decode(text).unwrap_or_default()
     }
 }
 

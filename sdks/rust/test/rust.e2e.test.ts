@@ -14,21 +14,21 @@ compliance({
   language: 'Rust',
   needs,
   folder,
-  build: ['cargo', 'test', '--offline', '--target-dir', built],
+  build: ['cargo', 'test', '--target-dir', built],
   driver: [resolve(built, 'debug/examples/driver')],
 })
 
 async function writeProgram(place: string, source: string): Promise<void> {
   await runIn(place, ['cargo', 'init', '--name', 'example', '--vcs', 'none'])
   const install = readmeBlock(folder, 'sh').replace('/path/to/myelin/sdks/rust', folder)
-  await runIn(place, [...install.trim().split(' '), '--offline'])
+  await runIn(place, install.trim().split(' '))
   writeFileSync(join(place, 'src/main.rs'), source)
 }
 
 test('the example of the Rust package runs as written', { skip: missingTools(needs) }, () =>
   inFolder(async (place) => {
     await writeProgram(place, readmeBlock(folder, 'rust'))
-    assert.equal(await runIn(place, ['cargo', 'run', '--offline', '-q']), 'Hello, Alice\n')
+    assert.equal(await runIn(place, ['cargo', 'run', '-q']), 'Hello, Alice\n')
   }),
 )
 
@@ -56,12 +56,7 @@ test(
     inFolder(async (place) => {
       await writeProgram(place, dropping)
       const outcomes = await streamOutcomes(async (invitation) => {
-        const said = await runIn(place, [
-          'sh',
-          '-c',
-          'cargo run --offline -q "$0" 2>&1',
-          invitation,
-        ])
+        const said = await runIn(place, ['sh', '-c', 'cargo run -q "$0" 2>&1', invitation])
         assert.match(said, /^all\nnext\nmyelin: .* aborted; call finish.*\nnext\n$/)
       })
       assert.deepEqual(outcomes, ['', 'whole', 'SESSION_STREAM_RESET', 'SESSION_STREAM_RESET'])

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { javaLibraries } from '@myelin/fixtures/java-libraries'
 import { root } from '@myelin/fixtures/samples/pages'
 import type { Language, Sample } from '@myelin/fixtures/samples/sample'
 import { runTool } from '@myelin/testkit'
@@ -42,14 +43,17 @@ export const compilers: Readonly<Partial<Record<Language, Compiler>>> = {
   java: {
     program: 'javac',
     // The compiler ends before the optimizing compiler of its JVM has paid off.
-    words: ['-J-XX:TieredStopAtLevel=1', '-d', '.', '-sourcepath', `${sdks}/java/src`],
+    get words() {
+      const sources = ['-cp', javaLibraries(), '-sourcepath', `${sdks}/java/src`]
+      return ['-J-XX:TieredStopAtLevel=1', '-d', '.', ...sources]
+    },
     around: (statements) =>
       `import java.util.*;\nimport myelin.*;\nclass Sample { void run() {\n${statements}} }\n`,
     files: (code) => ({ [`${/\bclass (\w+)/.exec(code)?.[1]}.java`]: code }),
   },
   rust: {
     program: 'cargo',
-    words: ['check', '--offline', '--quiet', '--manifest-path'],
+    words: ['check', '--quiet', '--manifest-path'],
     around: (statements) =>
       `use myelin::*;\nuse std::time::*;\nfn main() -> Result<(), Error> {\n${statements}Ok(())\n}\n`,
     files: (code) => ({

@@ -1,6 +1,5 @@
 package myelin;
 
-import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,12 +24,11 @@ final class Fields {
     }
 
     static double number(Object json) {
-        if (json instanceof Map<?, ?> tagged) return Double.parseDouble((String) tagged.get("$float"));
         return json == null ? 0 : ((Number) json).doubleValue();
     }
 
     static byte[] bytes(Object json) {
-        return Base64.getDecoder().decode((String) object(json).getOrDefault("$bytes", ""));
+        return json == null ? new byte[0] : (byte[]) json;
     }
 
     @SuppressWarnings("unchecked")

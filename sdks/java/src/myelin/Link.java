@@ -149,7 +149,11 @@ final class Link {
     }
 
     <T> CompletableFuture<T> call(String method, Map<String, Object> parameters, Function<Map<String, Object>, T> read) {
-        return stoppable(new Operation(Frame.method(Frame.CALL, method, parameters), null), read.compose(Frame::result));
+        try {
+            return stoppable(new Operation(Frame.method(Frame.CALL, method, parameters), null), read.compose(Frame::result));
+        } catch (MyelinException refusal) {
+            return CompletableFuture.failedFuture(refusal);
+        }
     }
 
     CompletableFuture<Frame> begin(Operation operation) {

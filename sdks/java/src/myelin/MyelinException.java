@@ -55,7 +55,7 @@ public final class MyelinException extends RuntimeException {
     }
 
     static byte[] encode(String code, String message, String kind) {
-        Map<String, Object> fault = Json.object("code", code, "message", message, "kind", kind);
+        Map<String, Object> fault = Json.object("code", code, "message", Json.wellFormed(message), "kind", kind);
         return Json.write(fault).getBytes(StandardCharsets.UTF_8);
     }
 }

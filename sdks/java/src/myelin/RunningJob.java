@@ -65,7 +65,7 @@ public final class RunningJob {
             // Another attempt would fail at the same result.
             boolean isFinal = hasReturned || error instanceof Refusal;
             String reason = error instanceof Refusal ? "" + error.getMessage() : error.toString();
-            link.call("job-finish", Json.object("run", facts.get("run"), "error", reason, "isFinal", isFinal));
+            link.call("job-finish", Json.object("run", facts.get("run"), "error", Json.wellFormed(reason), "isFinal", isFinal));
         }
     }
 
