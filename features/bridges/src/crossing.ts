@@ -7,7 +7,7 @@ import { type Agent, Refusal } from '@myelin/fabric'
 import { GatewayError } from '@myelin/gateway'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
-import { asWritten, hasInexactNumber, keepWritten } from './exact-numbers.ts'
+import { asWritten, keepWritten, losesNumber } from './exact-numbers.ts'
 import { answerMs, crossingMax, heldMax, passingTypesMax, promptBytesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
@@ -280,9 +280,8 @@ export class Crossing {
   }
 
   #requireExact(type: string, payload: Uint8Array, value: unknown): unknown {
-    if (isBytes(value) || !hasInexactNumber(payload)) return value
     // A type that keeps the text, or has big numbers of its own, writes them again.
-    if (hasInexactNumber(this.#encode(type, value))) return value
+    if (isBytes(value) || !losesNumber(payload, () => this.#encode(type, value))) return value
     throw bridgeError(
       `a number in the payload of ${type} cannot be kept exactly in 64-bit floating point; write it as a JSON text in double quotes, or send the type data`,
     )

@@ -1,6 +1,6 @@
 // A payload is decoded and encoded again on its way, and JSON.parse rounds numbers in silence.
 
-import { ok, utf8Decode } from '@myelin/base'
+import { ok, utf8Decode, utf8Encode } from '@myelin/base'
 import { parseExactJson } from '@myelin/command'
 import { isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
 import { markReaders } from '@myelin/wire/text-payload'
@@ -41,8 +41,26 @@ export function asWritten(value: unknown): Uint8Array | undefined {
   return written.get(value as object)
 }
 
+/** Whether `after` has lost a number that 64-bit floating point cannot hold. A type may keep only integers. */
+export function losesNumber(before: Uint8Array, after: () => Uint8Array): boolean {
+  if (!hasInexactNumber(before)) return false
+  let again: Uint8Array
+  try {
+    again = after()
+  } catch {
+    // The number has become an infinity.
+    return true
+  }
+  const hasFraction = (bytes: Uint8Array) => hasInexactNumber(withoutIntegers(bytes))
+  return !hasInexactNumber(again) || (hasFraction(before) && !hasFraction(again))
+}
+
+function withoutIntegers(bytes: Uint8Array): Uint8Array {
+  return utf8Encode((utf8Decode(bytes) ?? '').replace(/(?<![\d.])\d{16,}(?![\d.e])/gi, '0'))
+}
+
 /** Whether the bytes are JSON with a number that 64-bit floating point cannot hold. */
-export function hasInexactNumber(bytes: Uint8Array): boolean {
+function hasInexactNumber(bytes: Uint8Array): boolean {
   const text = utf8Decode(bytes) ?? ''
   try {
     if (suspect.test(text)) parseExactJson(text)

@@ -7,7 +7,7 @@ import { Refusal } from '@myelin/fabric'
 import { asleep, hasCode } from './errors.ts'
 import type { RunningJob } from './handler.ts'
 import { isParts, type PartSink, streamParts } from './part-stream.ts'
-import { checkBy, parsedBy, refusal } from './queue-contracts.ts'
+import { declaredBy, parsedBy, refusal } from './queue-contracts.ts'
 import { HandlerSteps } from './steps/handler-steps.ts'
 import { Replay, type Verdict } from './steps/replay.ts'
 import type { RunHost, RunTerms } from './steps/run-journal.ts'
@@ -174,9 +174,9 @@ export class HandlerRun {
     if (this.#steps !== undefined) await this.#steps.finish()
     if (this.#replay !== undefined && !this.isAborted && !this.#steps?.isRetrying)
       await this.#replay.checkEnd()
-    const result = encodeOrRefuse('result', value)
+    let result = encodeOrRefuse('result', value)
     if (contract !== undefined && !this.#steps?.isRetrying)
-      await checkBy(contract, ['output', result], refusal)
+      result = await declaredBy(contract, ['output', result], refusal)
     // A step that has lost a race may still be running.
     if (this.#steps?.isRetrying) await this.#steps.drain({ hasFailed: false })
     this.#steps?.stop()

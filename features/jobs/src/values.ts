@@ -1,9 +1,15 @@
 // Inputs, parts, checkpoints and results as bytes: MessagePack, and no bytes for `undefined`. After
 // `plainMark`, which MessagePack never uses, no form stands for a bigint (exact-msgpack.ts of wire).
 
-import { describeError, emptyBytes, isBytes, isError, isPlainObject, kib, mib } from '@myelin/base'
+import { describeError, emptyBytes, isError, isPlainObject, kib, mib } from '@myelin/base'
 import { decodeExactMsgpack, decodeWholeMsgpack, encodeExactMsgpack } from '@myelin/wire'
-import { refusedField } from '@myelin/wire/values'
+import {
+  checkMsgpack,
+  plainValue,
+  refusedField,
+  UnfitValue,
+  type ValueForm,
+} from '@myelin/wire/values'
 import { jobError } from './errors.ts'
 import {
   checkpointBytesMax,
@@ -28,6 +34,8 @@ export type ValueKind = keyof typeof bytesMax
 
 export const plainMark = 0xc1
 
+const shownContainersMax = 250_000
+
 /** A value that is checked and encoded already. */
 export class EncodedValue {
   readonly bytes: Uint8Array
@@ -37,38 +45,28 @@ export class EncodedValue {
   }
 }
 
-/** Deeper values are refused, and those that contain themselves. */
-const depthMax = 40
+/** The encoder refuses the leaves that it cannot store, and has a lower limit for the depth. */
+const storedForm: ValueForm = { depthMax: 40, leaf: (value) => value }
+/** `Promise.all` of functions that return nothing is no reason to lose work that is done. */
+const resultForm: ValueForm = { ...storedForm, undefinedItem: null }
 
-/** Throws `JOB_INPUT` for a value that is too large, or that MessagePack cannot express after `toJSON`. */
+/** Throws `JOB_INPUT` for a value that is too large, or that would not come back the same after `toJSON`. */
 export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
-  try {
-    return encodeExactly(kind, value)
-  } catch (error) {
-    // A text that was cut in the middle of a character is no reason to lose the work of a step.
-    if (kind !== 'step result') throw error
-    return encodeExactly(kind, { toJSON: () => withWholeTexts(plainOf(value, '', 0)) })
-  }
-}
-
-function encodeExactly(kind: ValueKind, value: unknown): Uint8Array {
   if (value === undefined) return emptyBytes
   let bytes: Uint8Array
-  let plain: unknown = value
-  let isPlain = false
+  let plain: unknown
   try {
-    plain = plainOf(value, '', 0)
-    isPlain = true
-    bytes = plain instanceof EncodedValue ? plain.bytes : encodeExactMsgpack(plain)
+    plain = plainValue(value, kind === 'result' || kind === 'step result' ? resultForm : storedForm)
+    bytes = plain instanceof EncodedValue ? plain.bytes : encodePlain(kind, plain)
   } catch (cause) {
     const reason = isError(cause) ? cause.message : describeError(cause)
-    const place = refusedField(
-      plain,
-      isPlain ? encodeExactMsgpack : (field) => plainOf(field, '', 0),
-    )
+    const at =
+      cause instanceof UnfitValue
+        ? cause.at
+        : refusedField(plain, (field) => encodePlain(kind, field))
     throw jobError(
       'JOB_INPUT',
-      `the ${kind} cannot be stored: ${place && `${place.trim()}, `}${reason}`,
+      `the ${kind} cannot be stored: ${at && `${at.trim()}, `}${reason}`,
       cause,
     )
   }
@@ -87,24 +85,37 @@ export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
       ? decodeWholeMsgpack(new Uint8Array(bytes.subarray(1)))
       : decodeExactMsgpack(bytes)
   if (decoded.ok) return decoded.value
-  throw jobError(
-    'JOB_PROTOCOL',
-    `the ${kind} is malformed (${decoded.fault}); its author is faulty`,
-  )
+  throw malformed(kind, decoded.fault)
 }
 
-/**
- * Calls `toJSON`, and treats `undefined` in fields and lists as `JSON.stringify` does. Bytes stay
- * bytes. Copies only what changes.
- */
-function plainOf(given: unknown, key: string | number, depth: number): unknown {
-  if (typeof given !== 'object' || given === null || isBytes(given)) return given
-  if (depth > depthMax) throw new Error('it has too many levels, or contains itself')
-  const { toJSON } = given as { readonly toJSON?: unknown }
-  const value: unknown = typeof toJSON === 'function' ? toJSON.call(given, String(key)) : given
-  if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return plainList(value, depth + 1)
-  return isPlainObject(value) ? plainFields(value, depth + 1) : value
+/** Throws what `decodeValue` would, without building the value. Returns the number of its lists and objects. */
+export function checkValue(kind: ValueKind, bytes: Uint8Array): number {
+  if (bytes.length === 0) return 0
+  const scan = checkMsgpack(bytes[0] === plainMark ? bytes.subarray(1) : bytes)
+  if (typeof scan === 'string') throw malformed(kind, scan)
+  return scan.containers
+}
+
+/** For the dashboard, which shows only the start of a value, and must not build millions of objects for that. */
+export function shownValue(kind: ValueKind, bytes: Uint8Array): unknown {
+  const containers = checkValue(kind, bytes)
+  return containers > shownContainersMax
+    ? `(${containers} lists and objects)`
+    : decodeValue(kind, bytes)
+}
+
+function malformed(kind: ValueKind, fault: string): Error {
+  return jobError('JOB_PROTOCOL', `the ${kind} is malformed (${fault}); its author is faulty`)
+}
+
+function encodePlain(kind: ValueKind, plain: unknown): Uint8Array {
+  try {
+    return encodeExactMsgpack(plain)
+  } catch (error) {
+    // A text that was cut in the middle of a character is no reason to lose the work of a step.
+    if (kind !== 'step result') throw error
+    return encodeExactMsgpack(withWholeTexts(plain))
+  }
 }
 
 function withWholeTexts(plain: unknown): unknown {
@@ -112,27 +123,4 @@ function withWholeTexts(plain: unknown): unknown {
   if (Array.isArray(plain)) return plain.map(withWholeTexts)
   if (typeof plain !== 'object' || plain === null || !isPlainObject(plain)) return plain
   return Object.fromEntries(Object.entries(plain).map((pair) => pair.map(withWholeTexts)))
-}
-
-function plainList(list: readonly unknown[], depth: number): readonly unknown[] {
-  let copy: unknown[] | undefined
-  for (let at = 0; at < list.length; at += 1) {
-    const item = plainOf(list[at], at, depth) ?? null
-    if (Object.is(item, list[at])) continue
-    copy ??= list.slice()
-    copy[at] = item
-  }
-  return copy ?? list
-}
-
-function plainFields(fields: object, depth: number): object {
-  let copy: Record<string, unknown> | undefined
-  for (const [key, given] of Object.entries(fields)) {
-    const item = plainOf(given, key, depth)
-    if (item !== undefined && Object.is(item, given)) continue
-    copy ??= { ...fields }
-    if (item === undefined) delete copy[key]
-    else copy[key] = item
-  }
-  return copy ?? fields
 }

@@ -39,15 +39,7 @@ test('the mark is removed only from text of the types of programs', () => {
 test('a JSON type checks what toJSON gives, and names the field that it cannot encode', () => {
   const at = new Date(0)
   assert.deepEqual(dated.decode(dated.encode({ at })), ok({ at: at.toISOString() }))
-  assert.throws(() => ask.encode({ steps: [at, { usage: 1n }] }), / at steps\[1\]\.usage; /)
-})
-
-test('a value that JSON empties is named in one warning', (t) => {
-  const warned = t.mock.method(process, 'emitWarning', () => {})
-  for (const usage of [{}, new Map([['tokens', 7]]), new Map([['tokens', 8]])])
-    ask.encode({ usage })
-  assert.equal(warned.mock.callCount(), 1)
-  assert.match(String(warned.mock.calls[0]?.arguments[0]), /the Map in the field "usage"/)
+  assert.throws(() => ask.encode({ steps: [at, { usage: 1n }] }), / at steps\[1\]\.usage: /)
 })
 
 test('a value is refused although its field cannot be found', () => {

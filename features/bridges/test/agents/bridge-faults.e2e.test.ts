@@ -109,13 +109,13 @@ test('a JSON number that would change is refused, and crosses as data', async ()
   world.bob.handle('json', ({ payload }) => payload)
   const post = (type: string, body: string) =>
     fetch(`${url}/ask/bob/${type}`, { method: 'POST', body })
-  for (const body of ['{"n":12345678901234567890}', '[1e999]', '1e-999']) {
+  for (const body of ['[12345678901234567890,0.1234567890123456789012]', '[1e999]', '1e-999']) {
     const refused = await post('json', body)
     assert.equal(refused.status, 400)
     assert.match(await refused.text(), /cannot be kept exactly/)
     assert.equal(await (await post('echo', body)).text(), body)
   }
-  const exact = '[9007199254740991,0.1,1e+300,"12345678901234567890"]'
+  const exact = '[9007199254740991,0.1,1e+300,12345678901234567890]'
   assert.equal(await (await post('json', exact)).text(), exact)
 })
 

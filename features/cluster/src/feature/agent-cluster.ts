@@ -55,6 +55,7 @@ import { ClusterNews, copyOfDecision } from './cluster-news.ts'
 import { forgetMember } from './departures.ts'
 import { type DecisionMesh, GossipDecisions } from './gossip-decisions.ts'
 import type { ClusterListeners } from './listeners.ts'
+import { requireExactValue } from './value-bytes.ts'
 
 export interface ClusterNeeds extends StateCopiesCore {
   readonly mesh: DecisionMesh | undefined
@@ -244,6 +245,7 @@ export class Cluster implements FeatureDuties {
     const store = await this.#cluster
     // Raft has always taken values of other types too.
     const isLoose = store.copy !== undefined && store.level === 'raft' && value !== undefined
+    if (isLoose && !isBytes(value)) requireExactValue(value)
     const isValid = isLoose || isBytes(value)
     const result = isValid ? await this.#write(store, request, options) : undefined
     if (result !== undefined && (result.isDone || request.if !== undefined)) return result

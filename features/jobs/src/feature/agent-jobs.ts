@@ -35,7 +35,7 @@ import {
   type WorkOptions,
 } from '../options.ts'
 import type { Overview } from '../overview.ts'
-import { checkBy, type Queue, queueParts } from '../queue-contracts.ts'
+import { declaredBy, type Queue, queueParts } from '../queue-contracts.ts'
 import { taskDigest } from '../result-proof.ts'
 import { Retrier } from '../retrier.ts'
 import type { ByteStream } from '../rpc/rpc-stream.ts'
@@ -142,10 +142,11 @@ export class Jobs {
   ): Promise<Job<CallerOutput<Of>, Part>>
   async submit(given: Queue, input?: unknown, options: SubmitOptions = {}): Promise<Job> {
     const { queue, contract } = queueParts(given)
-    const order = this.#orderOf(queue, input, options)
+    let order = this.#orderOf(queue, input, options)
     // The id for a key depends on the jobs and the rights at the backend.
     const known = order.idempotencyKey === undefined ? order.id : undefined
-    if (contract !== undefined) await checkBy(contract, ['input', order.input])
+    if (contract !== undefined)
+      order = { ...order, input: await declaredBy(contract, ['input', order.input]) }
     const backend = await this.backends.of(options.at, options)
     const doubt = known
       ? `; the job ${known} may have been stored, so repeat it only with an idempotencyKey`

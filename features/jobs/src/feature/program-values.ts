@@ -3,8 +3,9 @@
 import { base64Encode, concatBytes, mib, utf8Length } from '@myelin/base'
 import type { CallValues } from '@myelin/feature'
 import { decodeWholeMsgpack, hasBigintFloats, withPlainIntegers } from '@myelin/wire'
+import { checkMsgpack } from '@myelin/wire/values'
 import { jobError } from '../errors.ts'
-import { decodeValue, EncodedValue, encodeValue, plainMark, type ValueKind } from '../values.ts'
+import { checkValue, EncodedValue, encodeValue, plainMark, type ValueKind } from '../values.ts'
 
 /** What a frame holds of one value as JSON, in bytes. It writes six for a control character. */
 const jsonBytesMax = 15 * mib
@@ -43,10 +44,9 @@ export function fromProgram(
 ): EncodedValue | undefined {
   if (packed === undefined) return undefined
   if (exact.has(packed)) return fromStored(kind, packed)
-  const isNested = packed.length > 1 && isContainer(packed[0] as number)
-  const decoded = isNested ? decodeWholeMsgpack(packed) : undefined
-  if (decoded?.ok === false) {
-    const cause = causes[decoded.fault] ?? `it is malformed (${decoded.fault})`
+  const scan = checkMsgpack(packed)
+  if (typeof scan === 'string') {
+    const cause = causes[scan] ?? `it is malformed (${scan})`
     throw jobError('JOB_INPUT', `the ${kind} cannot be stored: ${cause}`)
   }
   const value = new EncodedValue(
@@ -63,7 +63,7 @@ export function fromStored(kind: ValueKind, bytes: Uint8Array): EncodedValue {
   const value = new EncodedValue(bytes)
   encodeValue(kind, value)
   try {
-    decodeValue(kind, bytes)
+    checkValue(kind, bytes)
   } catch (cause) {
     throw jobError('JOB_INPUT', `the ${kind} cannot be stored: it is malformed`, cause)
   }
@@ -78,27 +78,28 @@ export function lazyValue(kind: ValueKind, packed: Uint8Array | undefined): unkn
 /** What stands for stored bytes in a result. Throws `JOB_PROTOCOL` for bytes that are no value, and `JOB_INPUT` for one that cannot be passed. */
 export function toProgram(values: CallValues, kind: ValueKind, bytes: Uint8Array): unknown {
   const isExact = exact.has(values)
-  if (decodeValue(kind, bytes) === undefined && !isExact) return null
-  const value = isExact
-    ? bytes
-    : values.unpacked(
-        bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
-      )
-  // It would end the channel of a worker, with all its other jobs.
-  if (bytes.length > mib && values.isJsonOnly === true && jsonBytesOf(value) > jsonBytesMax)
-    throw jobError(
-      'JOB_INPUT',
-      `the ${kind} is too large for a program that reads JSON, whose limit is ${jsonBytesMax / mib} MiB of JSON; pass it as bytes`,
-    )
+  const containers = checkValue(kind, bytes)
+  if (isExact) return bytes
+  if (bytes.length === 0) return null
+  // A value that is too large would end the channel of a worker, with all its other jobs.
+  const isMeasured = bytes.length > mib && values.isJsonOnly === true
+  if (isMeasured && containers * '{},'.length > jsonBytesMax) throw tooLarge(kind)
+  const value = values.unpacked(
+    bytes[0] === plainMark ? new Uint8Array(bytes.subarray(1)) : withPlainIntegers(bytes),
+  )
+  if (isMeasured && jsonBytesOf(value) > jsonBytesMax) throw tooLarge(kind)
   return value
+}
+
+function tooLarge(kind: ValueKind): Error {
+  return jobError(
+    'JOB_INPUT',
+    `the ${kind} is too large for a program that reads JSON, whose limit is ${jsonBytesMax / mib} MiB of JSON; pass it as bytes`,
+  )
 }
 
 function jsonBytesOf(value: unknown): number {
   const written = (_name: string, item: unknown) =>
     item instanceof Uint8Array ? base64Encode(item) : typeof item === 'bigint' ? `${item}` : item
   return utf8Length(JSON.stringify(value, written))
-}
-
-function isContainer(head: number): boolean {
-  return (head >= 0x80 && head < 0xa0) || (head >= 0xdc && head <= 0xdf)
 }

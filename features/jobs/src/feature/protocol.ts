@@ -165,6 +165,7 @@ export const jobMethods = {
       keyScope: internal(value),
     },
     result: record({ id, queue }),
+    passesOn: 'input',
   },
   'job-status': {
     describes: 'Says where a job stands.',
@@ -203,6 +204,7 @@ export const jobMethods = {
     describes: 'Sends a message to the waits of a job.',
     caller: 'whole',
     params: { ...aboutJob, ...deferred({ type: shortText }), value, isExact },
+    passesOn: 'value',
   },
   'job-waits': {
     describes: 'Lists the open waits of a job.',
@@ -222,6 +224,7 @@ export const jobMethods = {
       value,
       isExact,
     },
+    passesOn: 'value',
   },
   'job-history': {
     describes: 'Gives the steps, waits and children of a job in pages.',

@@ -173,22 +173,26 @@ export const workerMethods = {
       ),
       isExact,
     },
+    passesOn: 'parts[]',
   },
   'job-save': {
     describes: 'Stores a checkpoint, from which a later attempt continues.',
     caller: 'whole',
     params: { run, checkpoint: value, isExact },
+    passesOn: 'checkpoint',
   },
   'job-step': {
     describes: 'Begins or ends a step, wait or child of a workflow.',
     caller: 'whole',
     params: stepCall,
     result: stepAnswer,
+    passesOn: 'value',
   },
   'job-finish': {
     describes: 'Ends a run with a `result` or an `error`.',
     caller: 'whole',
     params: finishing,
+    passesOn: 'result',
   },
   'job-beat': {
     describes:

@@ -3,7 +3,7 @@
 import type { JobSteps } from '../handler.ts'
 import { childTermsOf } from '../job-order.ts'
 import type { ChildOptions, ReceiveOptions, StepOptions } from '../options.ts'
-import { checkBy, parsedBy, type Queue, queueParts, refusal } from '../queue-contracts.ts'
+import { declaredBy, parsedBy, type Queue, queueParts, refusal } from '../queue-contracts.ts'
 import type { HandlerSteps } from './handler-steps.ts'
 
 /** `open` is called by each of them. */
@@ -23,7 +23,8 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
         async (replay, trace) => {
           const terms = { ...childTermsOf(queue, input, options), trace }
           // A child that has started keeps its input.
-          if (contract && !replay.knows(name)) await checkBy(contract, ['input', terms.input])
+          if (contract && !replay.knows(name))
+            terms.input = await declaredBy(contract, ['input', terms.input])
           return await replay.child(name, terms)
         },
         { parse, isChild: true },

@@ -3,6 +3,7 @@
 
 import { ByteReader, ByteWriter } from '@myelin/base'
 import { decodeExactMsgpack, encodeExactMsgpack } from '@myelin/wire'
+import { namingField } from '@myelin/wire/values'
 
 /** Stands for bytes that are no value. Only a faulty member stores such. */
 export class UnreadableValue {
@@ -24,7 +25,7 @@ export class EncodedValue {
 
 /** Throws `WIRE_MSGPACK_VALUE` for a value that would not come back the same. */
 export function encodeStored(value: unknown): Uint8Array {
-  return value instanceof EncodedValue ? value.bytes : encodeExactMsgpack(value)
+  return value instanceof EncodedValue ? value.bytes : namingField(encodeExactMsgpack, value)
 }
 
 /** The result shares no memory with `bytes`. It is an `UnreadableValue` if they are malformed. */

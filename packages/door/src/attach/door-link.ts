@@ -22,6 +22,7 @@ import {
   doorPartsCreditBytes,
   doorVersion,
   doorWindowBytes,
+  frameTextBytesMax,
 } from '../protocol/limits.ts'
 
 /** Silence is counted in looks, so that a pause of this process is not taken for one of the agent. */
@@ -273,6 +274,15 @@ export function tooOld(): Error {
 
 /** A longer frame would end the connection, with all other calls. */
 function encodeWithin(parts: FrameParts): Uint8Array {
+  for (const text of [parts.peer, parts.type, parts.options])
+    if (
+      text !== undefined &&
+      3 * text.length > frameTextBytesMax &&
+      Buffer.byteLength(text) > frameTextBytesMax
+    )
+      throw misuse(
+        `a name, a topic, or the options with a key can have at most ${frameTextBytesMax} bytes; shorten it`,
+      )
   const bytes = encodeFrame(parts)
   if (bytes.length <= doorFrameBytesMax) return bytes
   throw misuse(`a payload of ${parts.payload?.length} bytes is too large; split it`)

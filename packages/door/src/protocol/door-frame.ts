@@ -83,7 +83,7 @@ export interface FrameParts {
   readonly payload?: Uint8Array
 }
 
-/** The length of a frame without its payload. Undefined if a text is too long for its field. */
+/** The length of a frame without its payload. */
 export function frameHeadBytes({ peer = '', type = '', options = '' }: FrameParts): number {
   return headBytes + Buffer.byteLength(peer) + Buffer.byteLength(type) + Buffer.byteLength(options)
 }

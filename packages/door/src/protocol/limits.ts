@@ -18,6 +18,9 @@ export const doorExtensions: readonly string[] = [
   'exact',
 ]
 
+/** Bytes of the peer, the type or the options of a frame, whose lengths have 16 bits. */
+export const frameTextBytesMax = 0xffff
+
 /** Bytes of a frame: the largest payload, and room for the names and options. */
 export const doorFrameBytesMax = packetPayloadBytesMax + 64 * kib
 

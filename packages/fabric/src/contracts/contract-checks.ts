@@ -2,7 +2,7 @@
 // registered a codec under the contract's name. A synchronous schema delays nothing, and an
 // asynchronous one keeps the order of the messages of its type.
 
-import { isPromise } from '@myelin/base'
+import { err, isPromise, ok } from '@myelin/base'
 import {
   type Contract,
   type ContractSide,
@@ -11,7 +11,8 @@ import {
   parseSide,
 } from '@myelin/base/contracts'
 import { warnOnce } from '@myelin/base/options'
-import { jsonType, type MessageTypes, WireError } from '@myelin/wire'
+import { outgoingValue } from '@myelin/base/outgoing-value'
+import { jsonType, type MessageType, type MessageTypes, WireError } from '@myelin/wire'
 import { FabricError, Refusal } from '../errors.ts'
 import type { HandlerInput, Received } from '../messages/message.ts'
 import { isStreamOfValues } from '../messages/streamed-answer.ts'
@@ -65,11 +66,15 @@ export function inOrder<Value, Next>(
 }
 
 /** Returns the payload that a caller sends. Throws `FABRIC_PAYLOAD`. */
-export function checkInput(contract: Contract, value: unknown): Eventual<unknown> {
-  return inOrder({}, parseSide(contract, 'input', value), (parsed) => {
-    if (!parsed.ok) throw new FabricError('FABRIC_PAYLOAD', parsed.fault, { kind: 'usage' })
+export function checkInput(
+  types: MessageTypes,
+  contract: Contract,
+  value: unknown,
+): Eventual<unknown> {
+  return inOrder({}, outgoing(types, contract, 'input', value), (checked) => {
+    if (!checked.ok) throw new FabricError('FABRIC_PAYLOAD', checked.fault, { kind: 'usage' })
     // JSON has no undefined.
-    return value ?? null
+    return checked.value ?? null
   })
 }
 
@@ -94,13 +99,14 @@ export function parseInput(
 
 /** Returns a handler that parses each input, and checks each answer. */
 export function checkedHandler(
+  types: MessageTypes,
   contract: Contract,
   handler: (message: HandlerInput) => unknown,
 ): (message: HandlerInput) => unknown {
   const order: Order = {}
   const check = (value: unknown) =>
-    inOrder({}, parseSide(contract, 'output', value), (parsed) => {
-      if (parsed.ok) return value
+    inOrder({}, outgoing(types, contract, 'output', value), (parsed) => {
+      if (parsed.ok) return parsed.value
       report(contract, 'output', parsed.fault)
       throw new Refusal(parsed.fault)
     })
@@ -153,6 +159,32 @@ export function mapValues<Value, Mapped>(
       return this
     },
   }
+}
+
+/** Checks a value as its receiver will get it, and leaves out the fields that are not declared. */
+function outgoing(
+  types: MessageTypes,
+  contract: Contract,
+  side: ContractSide,
+  value: unknown,
+): Eventual<Parsed> {
+  if (contract[side] === undefined) return ok(value)
+  if (value == null) return outgoingValue(contract, side, () => value)
+  const codec = types.get(typeOf(types, contract)) as MessageType
+  let bytes: Uint8Array
+  try {
+    bytes = codec.encode(value)
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error
+    const noun = side === 'input' ? side : 'answer'
+    return err(`the ${noun} of "${contract.name}" cannot be sent: ${error.message}`)
+  }
+  return outgoingValue(contract, side, () => {
+    const decoded = codec.decode(bytes)
+    if (decoded.ok) return decoded.value
+    const message = `the type "${contract.name}" cannot read its own payload: ${decoded.fault}`
+    throw new FabricError('FABRIC_PAYLOAD', message, { kind: 'usage' })
+  })
 }
 
 /** JSON and Python have one value for nothing, and a schema may expect either of JavaScript's two. */

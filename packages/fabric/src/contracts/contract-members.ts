@@ -43,7 +43,11 @@ export function acceptContracts(agent: Messaging, closeSignal: AbortSignal): voi
   const handle: Wrapper = (member) => (type: unknown, handler: Member, options: unknown) =>
     isName(type)
       ? member(type, handler, options)
-      : member(typeOf(types, type as Contract), checkedHandler(type as Contract, handler), options)
+      : member(
+          typeOf(types, type as Contract),
+          checkedHandler(types, type as Contract, handler),
+          options,
+        )
   const messages: Wrapper = (member) => (type: unknown) =>
     isName(type)
       ? member(type)
@@ -72,7 +76,11 @@ export function acceptMeshContracts(mesh: object, types: MessageTypes): void {
   const serve: Wrapper = (member) => (topic: unknown, type: unknown, handler: Member) =>
     isName(type)
       ? member(topic, type, handler)
-      : member(topic, typeOf(types, type as Contract), checkedHandler(type as Contract, handler))
+      : member(
+          topic,
+          typeOf(types, type as Contract),
+          checkedHandler(types, type as Contract, handler),
+        )
   const calls = { anycast: request, anycastStream: stream, multicast: send }
   wrap(mesh, { ...calls, broadcast, publish, serve, subscribe })
 }
@@ -88,7 +96,9 @@ function wrappersOf(types: MessageTypes) {
     const codec = types.get(name) as object
     const order = sendOrders.get(codec) ?? {}
     sendOrders.set(codec, order)
-    return await inOrder(order, check(type as Contract, payload), (value) => call(name, value))
+    return await inOrder(order, check(types, type as Contract, payload), (value) =>
+      call(name, value),
+    )
   }
   const send: Wrapper =
     (member) => (to: unknown, type: unknown, payload: unknown, options: unknown) =>
@@ -142,10 +152,10 @@ function isName(type: unknown): boolean {
   return typeof type !== 'object' || type === null
 }
 
-function checkInputs(contract: Contract, payloads: unknown): unknown {
+function checkInputs(types: MessageTypes, contract: Contract, payloads: unknown): unknown {
   const checked: unknown[] = []
   for (const payload of payloads as unknown[]) {
-    const one = checkInput(contract, payload)
+    const one = checkInput(types, contract, payload)
     // A later payload may throw before anything waits for this one.
     if (isPromise(one)) one.catch(() => {})
     checked.push(one)

@@ -2,10 +2,11 @@
 
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { isPlainObject } from '@myelin/base/check'
+import { namingField } from '@myelin/wire/values'
 import { parameterFault } from '../control/faults.ts'
 import type { CallValues } from '../control/methods.ts'
 import { readJson, toJsonForm } from './json-form.ts'
-import { Packed, pack, unpack } from './packed-form.ts'
+import { Packed, pack, requireReadable, unpack, unpackAround } from './packed-form.ts'
 
 type Params = Readonly<Record<string, unknown>>
 
@@ -23,16 +24,16 @@ export function jsonCall(payload: Uint8Array): CallForm {
   return { params, values: { ...plainValues(params), isJsonOnly: true }, encode }
 }
 
-/** Throws `NODE_CONTROL`. */
-export function packedCall(payload: Uint8Array): CallForm {
+/** `passesOn` is that of the method's `DoorTerms`. Throws `NODE_CONTROL`. */
+export function packedCall(payload: Uint8Array, passesOn?: string): CallForm {
   // A method may keep bytes of its parameters, which must not hold on to all that was read with them.
   const written = new Packed(payload.length === 0 ? pack({}) : new Uint8Array(payload))
-  const params = unpack(written.bytes)
+  const params = unpackAround(written, passesOn)
   if (!isPlainObject(params)) throw parameterFault('the parameters must be a MessagePack map')
   const values: CallValues = {
     packed: (...path) => path.reduce<Packed | undefined>((one, at) => one?.at(at), written)?.bytes,
     unpacked: (bytes) => {
-      unpack(bytes)
+      requireReadable(bytes)
       return new Packed(bytes)
     },
   }
@@ -44,7 +45,7 @@ export function plainValues(params: object): CallValues {
   return {
     packed: (...path) => {
       const value = path.reduce<unknown>((one, at) => (one as Params | undefined)?.[at], params)
-      return value === undefined ? undefined : pack(value)
+      return value === undefined ? undefined : namingField(pack, value)
     },
     unpacked: unpack,
   }

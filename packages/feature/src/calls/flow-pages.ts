@@ -89,11 +89,12 @@ export class FlowPages {
           this.#end(number, open)
           return { items, isLast: true }
         }
-        const item = toJsonForm(read.value) ?? null
-        length += JSON.stringify(item).length + 1
+        const text = JSON.stringify(toJsonForm(read.value) ?? null)
+        length += text.length + 1
         if (items.length === 0) this.#clock.setTimer(0, () => late.resolve(undefined))
         else if (length > pageLengthMax) break
-        items.push(item)
+        // It is a copy, because the method may change the value before the page is written.
+        items.push(JSON.parse(text))
       }
     } catch (error) {
       // The next call hears of the failure, after these values.

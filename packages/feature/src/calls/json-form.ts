@@ -4,10 +4,9 @@
 import { base64Decode, base64Encode, isBytes, isJsonTooDeep, jsonDepthMax } from '@myelin/base'
 import { isPlainObject } from '@myelin/base/check'
 import { encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { exactNumber, refusedField } from '@myelin/wire/values'
 import { parameterFault } from '../control/faults.ts'
 import { pack, unfit, unpack } from './packed-form.ts'
-
-const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
 
 const floats: Readonly<Record<string, number>> = {
   NaN: Number.NaN,
@@ -28,21 +27,29 @@ const readers: Readonly<Record<string, (member: unknown) => unknown>> = {
   $object: (object) => (isPlainObject(object) ? mapMembers(object, fromJsonForm) : undefined),
 }
 
-/** Makes what `JSON.stringify` writes without loss. With `isStrict`, objects of a class are refused. */
-export function toJsonForm(value: unknown, isStrict = false): unknown {
-  if (typeof value === 'number') return numberForm(value)
-  if (typeof value === 'bigint')
-    return Number.isSafeInteger(Number(value)) ? Number(value) : { $integer: `${value}` }
+/**
+ * Makes what `JSON.stringify` writes without loss. For a program at the door, numbers are plain where JSON
+ * can express them, so that its JSON library reads them, and objects of a class are refused.
+ */
+export function toJsonForm(value: unknown, isForProgram = false): unknown {
+  if (typeof value === 'number') {
+    if (!Number.isFinite(value)) return { $float: `${value}` }
+    return Object.is(value, -0) && !isForProgram ? { $float: '-0' } : exactNumber(value)
+  }
+  if (typeof value === 'bigint') {
+    if (Number.isSafeInteger(Number(value))) return Number(value)
+    return isForProgram ? exactNumber(value) : { $integer: `${value}` }
+  }
   if (typeof value !== 'object' || value === null) return value
-  if (Array.isArray(value)) return value.map((item) => toJsonForm(item, isStrict))
+  if (Array.isArray(value)) return value.map((item) => toJsonForm(item, isForProgram))
   if (isPlainObject(value)) {
-    const members = mapMembers(value, (member) => toJsonForm(member, isStrict))
+    const members = mapMembers(value, (member) => toJsonForm(member, isForProgram))
     return tagOf(members) === undefined ? members : { $object: members }
   }
   if (isBytes(value)) return { $bytes: base64Encode(value) }
   if (value instanceof MsgpackExtension || value instanceof MsgpackTimestamp)
     return { $msgpack: base64Encode(encodeMsgpack(value)) }
-  if (isStrict) throw unfit(value)
+  if (isForProgram) throw unfit(value)
   return value
 }
 
@@ -68,26 +75,30 @@ export function readJson(text: string): unknown {
   if (isJsonTooDeep(text)) throw parameterFault(`JSON can be at most ${jsonDepthMax} deep`)
   let value: unknown
   try {
-    value = /\d{16}|\d[eE]\+?\d{3}/.test(text) ? JSON.parse(text, exactNumber) : JSON.parse(text)
+    value = /\d{16}|\d[eE]\+?\d{3}/.test(text) ? parseNumbers(text) : JSON.parse(text)
   } catch (error) {
     throw error instanceof SyntaxError ? parameterFault('the parameters are not JSON') : error
   }
   return /"(?:\$|\\u0024)/.test(text) ? fromJsonForm(value) : value
 }
 
-function numberForm(value: number): unknown {
-  if (Object.is(value, -0)) return { $float: '-0' }
-  if (!Number.isFinite(value)) return { $float: `${value}` }
-  // Written in digits, it would be read as an integer, and as another one.
-  return Math.abs(value) > Number.MAX_SAFE_INTEGER ? rawJSON(value.toExponential()) : value
-}
-
-function exactNumber(_key: string, value: unknown, { source = '' }: { source?: string } = {}) {
-  if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
-  const isFloat = /[.e]/i.test(source) ? Number.isFinite(value) : `${value}` === source
-  const exact = integerOf(source) ?? (isFloat ? value : undefined)
-  if (exact !== undefined) return exact
-  throw parameterFault(`the number ${source.slice(0, 40)} does not fit 64 bits; send it as a text`)
+/** Parses a text with large numbers. Those that would change stand in the value until their path is known. */
+function parseNumbers(text: string): unknown {
+  const unfitNumber = Symbol()
+  let isUnfit = false
+  const value: unknown = JSON.parse(
+    text,
+    (_key, item, { source = '' }: { source?: string } = {}) => {
+      if (typeof item !== 'number' || Math.abs(item) <= Number.MAX_SAFE_INTEGER) return item
+      const isFloat = /[.e]/i.test(source) ? Number.isFinite(item) : `${item}` === source
+      const exact = integerOf(source) ?? (isFloat ? item : unfitNumber)
+      isUnfit ||= exact === unfitNumber
+      return exact
+    },
+  )
+  if (!isUnfit) return value
+  const at = refusedField(value, pack)
+  throw parameterFault(`the number${at} does not fit 64 bits; send it as a text`)
 }
 
 function integerOf(text: string): number | bigint | undefined {
@@ -106,7 +117,19 @@ function tagOf(object: Readonly<Record<string, unknown>>): string | undefined {
   return second === undefined && Object.hasOwn(readers, first) ? first : undefined
 }
 
-function mapMembers(object: object, map: (member: unknown) => unknown): Record<string, unknown> {
-  const members = Object.entries(object).filter(([, member]) => member !== undefined)
-  return Object.fromEntries(members.map(([key, member]) => [key, map(member)]))
+/** Leaves out what is undefined. It copies the object only if that changes it, because a value may have millions. */
+function mapMembers(
+  object: Record<string, unknown>,
+  map: (member: unknown) => unknown,
+): Record<string, unknown> {
+  let copy: Record<string, unknown> | undefined
+  for (const key of Object.keys(object)) {
+    const given = object[key]
+    const member = given === undefined ? given : map(given)
+    if (given !== undefined && Object.is(member, given)) continue
+    copy ??= { ...object }
+    if (given === undefined) delete copy[key]
+    else copy[key] = member
+  }
+  return copy ?? object
 }

@@ -1,15 +1,18 @@
 // Parameters and results as MessagePack. JavaScript has one type of number, so a value that is
 // decoded here no longer says whether it was 1 or 1.0. `Packed` carries it without decoding it.
 
-import { ByteWriter, packetPayloadBytesMax, utf8Encode } from '@myelin/base'
+import { ByteWriter, kib, packetPayloadBytesMax, utf8Encode } from '@myelin/base'
 import { isPlainObject } from '@myelin/base/check'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
+import { checkMsgpack } from '@myelin/wire/values'
 import { parameterFault } from '../control/faults.ts'
 
 /** The 32 levels of a value, and those of the parameters or the result around it. */
 const depthMax = 40
 /** An item can be one byte, and a job comes with an input of 8 MiB and a checkpoint of 4 MiB. */
 const itemsMax = 13_000_000
+/** Up to this size, it costs less to build a value than to go around it. */
+const builtBytesMax = 64 * kib
 const limits = {
   depthMax,
   itemsMax,
@@ -36,8 +39,13 @@ export class Packed {
 
   /** A member of a map, or an item of a list. */
   at(step: string | number): Packed | undefined {
+    return this.parts.get(step)
+  }
+
+  /** The members of a map by their keys, or the items of a list by their indexes. */
+  get parts(): ReadonlyMap<unknown, Packed> {
     this.#parts ??= partsOf(this.bytes)
-    return this.#parts.get(step)
+    return this.#parts
   }
 }
 
@@ -45,9 +53,32 @@ export class Packed {
 export function unpack(bytes: Uint8Array): unknown {
   const decoded = decodeMsgpack(bytes, limits)
   if (decoded.ok) return decoded.value
-  const { fault } = decoded
-  const rule = fault === 'msgpack_key' ? '; a key must be a text other than "__proto__"' : ''
-  throw parameterFault(`the MessagePack cannot be read (${fault})${rule}`)
+  throw unreadable(decoded.fault)
+}
+
+/** Throws what `unpack` would, without building the value. */
+export function requireReadable(bytes: Uint8Array): void {
+  const scan = checkMsgpack(bytes, limits)
+  if (typeof scan === 'string') throw unreadable(scan)
+}
+
+/**
+ * Like `unpack`, but a large member of this name stays `Packed`, because its objects could take 60 times its
+ * size. With `[]` behind the name, the items of that list do.
+ */
+export function unpackAround(packed: Packed, name: string | undefined): unknown {
+  const { bytes } = packed
+  if (name === undefined || bytes.length <= builtBytesMax || !isMapHead(bytes[0] as number))
+    return unpack(bytes)
+  requireReadable(bytes)
+  const memberOf = (key: unknown, member: Packed) => {
+    if (member.bytes.length <= builtBytesMax) return unpack(member.bytes)
+    if (name === key) return member
+    const isList =
+      member.bytes[0] === 0xdc || member.bytes[0] === 0xdd || (member.bytes[0] as number) >> 4 === 9
+    return name === `${key}[]` && isList ? [...member.parts.values()] : unpack(member.bytes)
+  }
+  return Object.fromEntries([...packed.parts].map(([key, one]) => [key, memberOf(key, one)]))
 }
 
 /** Unlike `encodeMsgpack`, it keeps -0 and leaves out members that are undefined. */
@@ -60,6 +91,11 @@ export function pack(value: unknown): Uint8Array {
 export function unfit(value: unknown): Error {
   const kind = typeof value === 'object' ? `a ${value?.constructor?.name}` : `a ${typeof value}`
   return parameterFault(`a call cannot carry ${kind}; convert it to plain data`)
+}
+
+function unreadable(fault: string): Error {
+  const rule = fault === 'msgpack_key' ? '; a key must be a text other than "__proto__"' : ''
+  return parameterFault(`the MessagePack cannot be read (${fault})${rule}`)
 }
 
 function write(writer: ByteWriter, value: unknown, depth: number): void {

@@ -106,6 +106,8 @@ export interface DoorTerms {
   readonly caller?: DoorCaller | undefined
   /** Set if the result names peers, as `agent` and `name`. The door corrects names that could mislead. */
   readonly namesPeers?: boolean | undefined
+  /** The parameter that the method reads only through `values.packed`, or as `name[]` a list of such. @internal */
+  readonly passesOn?: string | undefined
 }
 
 /** Which programs at the door may call a method: all, those without narrowed rights, or the owner of the agent. */

@@ -84,7 +84,11 @@ function permit(
   const isPacked = (asked.flags & packedFlag) !== 0
   if (isOwn && asked.payload.length > doorCallBytesMax)
     throw misuse(`the parameters of "${method}" can have at most ${doorCallBytesMax} bytes`)
-  const { params: given, values, encode } = read(isPacked ? packedCall : jsonCall, asked.payload)
+  const {
+    params: given,
+    values,
+    encode,
+  } = read(isPacked ? (payload) => packedCall(payload, offer.passesOn) : jsonCall, asked.payload)
   const allowed = method === 'services' ? servicesParams(given, rights) : given
   const params = method === 'join' && !rights.isOwner ? sharedJoin(agent, given) : allowed
   const hasNames = isOwn || offer.namesPeers

@@ -66,9 +66,9 @@ function offersOf(
   methods: Readonly<Record<string, DoorTerms>>,
   source: DoorOffer['source'],
 ): [string, DoorOffer][] {
-  return Object.entries(methods).flatMap(([method, { caller, namesPeers }]) =>
+  return Object.entries(methods).flatMap(([method, { caller, namesPeers, passesOn }]) =>
     caller === undefined
       ? []
-      : [[method.replace(/^door\//, ''), { method, caller, namesPeers, source }]],
+      : [[method.replace(/^door\//, ''), { method, caller, namesPeers, passesOn, source }]],
   )
 }

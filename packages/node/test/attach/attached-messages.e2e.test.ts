@@ -33,6 +33,15 @@ test('an attached program asks and answers as its agent, with the types that it 
   await assert.rejects(agent.handle('task', () => {}).ready, { code: 'FABRIC_HANDLER_EXISTS' })
 })
 
+test('a topic or a key that no frame holds is refused with the limit', async () => {
+  await using world = await openAttachedWorld()
+  const { agent } = world
+  const long = 'a'.repeat(2 * mib)
+  const refusal = { code: 'NODE_DOOR', message: /at most 65535 bytes/ }
+  await assert.rejects(agent.topics.publish(long, utf8Encode('')), refusal)
+  await assert.rejects(agent.mail.send('alice', 'json', 1, { idempotencyKey: long }), refusal)
+})
+
 test('text of another language stays text, although it looks like JSON', async () => {
   await using world = await openAttachedWorld()
   const { agent, host, alice } = world

@@ -144,7 +144,7 @@ test('values stay what they are, in MessagePack and in JSON, also beyond 1 MiB',
   assert.equal(decodeMsgpack(await packed('status', new Uint8Array())).ok, true)
   const payload = Buffer.from(`{"value":[9007199254740993,{"$bytes":"AQ=="},"${big}"]}`)
   client.send({ op: op.call, id: 2, type: 'echo', payload })
-  const written = `2 {"value":[{"$integer":"9007199254740993"},{"$bytes":"AQ=="},"${big}"]}`
+  const written = `2 {"value":[9007199254740993,{"$bytes":"AQ=="},"${big}"]}`
   assert.ok((await texts(client, 1))[0] === written)
 })
 

@@ -44,6 +44,37 @@ async function openPair(mode: string, isMesh = false) {
 }
 
 for (const mode of ['own', 'hosting', 'attached']) {
+  test(`${mode}: a contract checks the form that travels, and only declared fields leave`, async () => {
+    await using pair = await openPair(mode)
+    const { bank, shop } = pair
+    const user = z.object({ name: z.string() })
+    const [declared, open] = [
+      contract({ name: 'user', input: user, output: user }),
+      contract({ name: 'user' }),
+    ]
+    const [ann, stored] = [{ name: 'ann' }, { name: 'ann', hash: 'secret' }]
+    const seen: unknown[] = []
+    const note = (value: unknown) => void seen.push(value)
+    await bank.handle(declared, () => stored).ready
+    await shop.handle(open, ({ payload }) => note(payload) ?? ann).ready
+    note((await shop.request(bank.id, open, ann)).payload)
+    await bank.request(shop.id, declared, stored)
+    shop.jobs.work(declared, async (job) => {
+      await job.child('child', contract({ name: 'child', input: user }), stored)
+      return stored
+    })
+    shop.jobs.work('child', ({ input }) => note(input))
+    note(await (await shop.jobs.submit('user', ann)).result())
+    await (await shop.jobs.submit(contract({ name: 'child', input: user }), stored)).result()
+    assert.deepEqual(seen, Array(5).fill(ann))
+
+    const dated = contract({ name: 'dated', input: z.object({ at: z.date() }) })
+    await assert.rejects(shop.send(bank.id, dated, { at: new Date() }), /contract: at: /)
+    const counted = contract({ name: 'counted', input: v.object({ n: v.number() }) })
+    const refusal = { code: 'FABRIC_PAYLOAD', message: / at n: JSON has no Infinity/ }
+    await assert.rejects(shop.send(bank.id, counted, { n: Infinity }), refusal)
+  })
+
   test(`${mode}: each side parses once, and a refusal names its field`, async () => {
     await using pair = await openPair(mode)
     const { bank, shop } = pair

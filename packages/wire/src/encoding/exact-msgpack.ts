@@ -9,7 +9,8 @@
 import { ByteWriter, isBytes, ok, type Result, utf8Decode, utf8EncodePooled } from '@myelin/base'
 import { WireError } from '../errors.ts'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
-import type { MsgpackFault } from './msgpack-scan.ts'
+import { limitsOfSize, type MsgpackFault } from './msgpack-scan.ts'
+import { containerFault } from './plain-value.ts'
 
 const [float64, int64, shortText] = [0xcb, 0xd3, 0xa0]
 /** Tokens of a model are such texts. They skip the library, whose set-up costs more than they do. */
@@ -69,32 +70,18 @@ export function hasBigintFloats(bytes: Uint8Array): boolean {
   return bytes.includes(float64) && placesOfBigints(bytes).some((at) => bytes[at] === float64)
 }
 
-/** Each item takes a byte at least, so no value exceeds these limits. */
+/** Its size and its depth are the only limits of the value. */
 export function decodeWholeMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFault> {
-  const most = bytes.length
-  return decodeMsgpack(bytes, {
-    itemsMax: most,
-    arrayLengthMax: most,
-    mapLengthMax: most,
-    stringBytesMax: most,
-    binaryBytesMax: most,
-    extensionBytesMax: most,
-  })
+  return decodeMsgpack(bytes, limitsOfSize(bytes.length))
 }
 
 /** Throws on its way for what MessagePack would change without a word. */
 function hasExactForms(value: unknown): boolean {
   if (!isContainer(value)) return needsExactForm(value)
-  const items = Object.values(value)
-  const isWhole =
-    !Array.isArray(value) ||
-    (items.length === value.length && Object.getPrototypeOf(value)?.constructor?.name === 'Array')
-  if (!isWhole) throw refusal('a list would lose its class or its named fields; use [...list]')
-  const isListed = (key: symbol) => Object.prototype.propertyIsEnumerable.call(value, key)
-  if (Object.getOwnPropertySymbols(value).some(isListed))
-    throw refusal('a field whose key is a symbol would be lost; use a text as its key')
+  const fault = containerFault(value)
+  if (fault !== undefined) throw refusal(fault)
   let isFound = false
-  for (const item of items) if (hasExactForms(item)) isFound = true
+  for (const item of Object.values(value)) if (hasExactForms(item)) isFound = true
   return isFound
 }
 

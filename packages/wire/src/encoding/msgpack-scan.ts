@@ -3,7 +3,7 @@
 // timestamps. Only valid input is decoded, so the decoder never allocates memory for a length that
 // was only claimed.
 
-import { equalBytes, isUtf8, utf8Encode } from '@myelin/base'
+import { equalBytes, isUtf8, utf8Decode, utf8Encode } from '@myelin/base'
 import {
   msgpackArrayLengthMaxDefault,
   msgpackBinaryBytesMaxDefault,
@@ -58,6 +58,8 @@ export interface MsgpackScan {
    * The entries of all maps together. The decoded value has as many keys unless some are repeated.
    */
   readonly mapEntries: number
+  /** The number of lists and maps. */
+  readonly containers: number
   /** Whether an integer has 64 bits. */
   readonly hasWideIntegers: boolean
   /** Whether a text may begin with U+FEFF, which looks like a byte order mark. */
@@ -92,10 +94,30 @@ export function scanMsgpack(
   limits: MsgpackLimits,
   texts?: Set<number>,
 ): MsgpackScan | MsgpackFault {
-  const scanner = new Scanner(bytes, limits, texts)
-  const fault = scanner.value(0)
-  if (fault !== undefined) return fault
-  return scanner.offset === bytes.length ? scanner : 'msgpack_trailing'
+  return new Scanner(bytes, limits, texts).whole()
+}
+
+/** Finds all that decoding would refuse, also repeated keys. Limits that are left out are the size. */
+export function checkMsgpack(
+  bytes: Uint8Array,
+  limits: Partial<MsgpackLimits> = {},
+): MsgpackScan | MsgpackFault {
+  const scanner = new Scanner(bytes, { ...limitsOfSize(bytes.length), ...limits })
+  scanner.comparesKeys = true
+  return scanner.whole()
+}
+
+/** Each item takes a byte at least, so no value of this size exceeds these limits, apart from the depth. */
+export function limitsOfSize(bytes: number): MsgpackLimits {
+  return {
+    depthMax: msgpackDepthMaxDefault,
+    itemsMax: bytes,
+    arrayLengthMax: bytes,
+    mapLengthMax: bytes,
+    stringBytesMax: bytes,
+    binaryBytesMax: bytes,
+    extensionBytesMax: bytes,
+  }
 }
 
 class Scanner implements MsgpackScan {
@@ -104,7 +126,9 @@ class Scanner implements MsgpackScan {
   readonly #limits: MsgpackLimits
   readonly #texts: Set<number> | undefined
   offset = 0
+  comparesKeys = false
   mapEntries = 0
+  containers = 0
   hasWideIntegers = false
   hasMark = false
   #items = 0
@@ -114,6 +138,10 @@ class Scanner implements MsgpackScan {
     this.#bytes = bytes
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#limits = limits
+  }
+
+  whole(): MsgpackScan | MsgpackFault {
+    return this.value(0) ?? (this.offset === this.#bytes.length ? this : 'msgpack_trailing')
   }
 
   /** `depthMax` limits the recursion. */
@@ -234,8 +262,9 @@ class Scanner implements MsgpackScan {
     const fault = this.#enter(length, 2, depth)
     if (fault !== undefined) return fault
     this.mapEntries += length
+    const keys = this.comparesKeys && length > 1 ? new Set<unknown>() : undefined
     for (let i = 0; i < length; i += 1) {
-      const inner = this.#key() ?? this.value(depth + 1)
+      const inner = this.#key(keys) ?? this.value(depth + 1)
       if (inner !== undefined) return inner
     }
     return undefined
@@ -248,10 +277,11 @@ class Scanner implements MsgpackScan {
     if (length < 0 || length * bytesEach > this.#bytes.length - this.offset) {
       return 'msgpack_truncated'
     }
+    this.containers += 1
     return depth >= this.#limits.depthMax ? 'msgpack_depth' : undefined
   }
 
-  #key(): MsgpackFault | undefined {
+  #key(earlier: Set<unknown> | undefined): MsgpackFault | undefined {
     const head = this.#bytes[this.offset]
     if (head === undefined) return 'msgpack_truncated'
     const isString = (head >= 0xa0 && head < 0xc0) || (head >= 0xd9 && head <= 0xdb)
@@ -259,8 +289,11 @@ class Scanner implements MsgpackScan {
     const text = this.offset + (head < 0xc0 ? 1 : 1 + (1 << (head - 0xd9)))
     const fault = this.value(0)
     if (fault !== undefined) return fault
+    const key = this.#bytes.subarray(text, this.offset)
     // As a key, this would set the prototype of a JavaScript object.
-    return equalBytes(this.#bytes.subarray(text, this.offset), protoKey) ? 'msgpack_key' : undefined
+    if (equalBytes(key, protoKey)) return 'msgpack_key'
+    const isRepeated = earlier !== undefined && earlier.size === earlier.add(utf8Decode(key)).size
+    return isRepeated ? 'msgpack_duplicate_key' : undefined
   }
 }
 

@@ -1,21 +1,11 @@
 // Messages with JSON payloads (RFC 8259), for programs that need no codec of their own. `json` is
 // always registered. `jsonType` makes a type with its own name and a check for received values.
 
-import {
-  checkedPredicate,
-  err,
-  isJsonTooDeep,
-  jsonDepthMax,
-  ok,
-  parseBoundedJson,
-  type Result,
-  utf8Decode,
-  utf8EncodePooled,
-} from '@myelin/base'
+import { checkedPredicate, err, ok, type Result, utf8Decode, utf8EncodePooled } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
-import { refusedField } from '../encoding/refused-field.ts'
+import { parseExactJson, writeExactJson } from '../encoding/exact-json.ts'
+import { UnfitValue } from '../encoding/plain-value.ts'
 import { WireError } from '../errors.ts'
-import { warnOfEmptied } from './emptied-value.ts'
 import type { MessageType } from './message-types.ts'
 import { markReaders, textMark } from './text-payload.ts'
 
@@ -33,8 +23,8 @@ export interface JsonTypeOptions<Payload> {
 }
 
 /**
- * Makes a message type whose payload is encoded with `JSON.stringify` and `JSON.parse`. Arrays and
- * objects can be nested 256 deep. Text that a program in another language sends arrives as a string.
+ * Makes a message type whose payload is JSON. A value that would arrive changed, such as a `Map` or `NaN`,
+ * is refused with the path of its field. Text that a program in another language sends arrives as a string.
  */
 export function jsonType<Payload = unknown>(
   options: JsonTypeOptions<Payload>,
@@ -52,7 +42,7 @@ export function jsonType<Payload = unknown>(
       const marked = text.slice(0, -textMark.length)
       if (accepts(marked)) return ok(marked)
     }
-    const parsed = parseBoundedJson(text)
+    const parsed = parseExactJson(text)
     if (!parsed.ok) return takesText && !jsonStart.test(text) && accepts(text) ? ok(text) : parsed
     return accepts(parsed.value) ? ok(parsed.value) : err('json_not_accepted')
   }
@@ -61,30 +51,25 @@ export function jsonType<Payload = unknown>(
     name,
     decode,
     encode: (payload) => {
-      let text = textOf(payload)
+      const text = textOf(name, payload)
+      const bytes = utf8EncodePooled(text)
       // The receiver checks what `toJSON` has made of the value.
-      if (text !== undefined && !accepts(payload) && !accepts(JSON.parse(text))) text = undefined
-      if (text !== undefined && !isJsonTooDeep(text)) {
-        warnOfEmptied(name, payload, text)
-        return utf8EncodePooled(text)
-      }
-      const depth = text === undefined ? '' : `, nested at most ${jsonDepthMax} deep`
-      throw new WireError(
-        'WIRE_PAYLOAD_INVALID',
-        `the value is not a valid payload of ${name}${refusedField(payload, JSON.stringify)}; send plain JSON that the type accepts${depth}`,
-      )
+      if (accepts(payload) || decode(bytes).ok) return bytes
+      throw refusal(name, '; send plain JSON that the type accepts')
     },
   }
 }
 
-/**
- * Returns undefined for values that JSON cannot express: functions, big integers, circular
- * references.
- */
-function textOf(value: unknown): string | undefined {
+function textOf(name: string, value: unknown): string {
   try {
-    return JSON.stringify(value)
-  } catch {
-    return undefined
+    return writeExactJson(value)
+  } catch (cause) {
+    if (cause instanceof UnfitValue) throw refusal(name, `${cause.at}: ${cause.message}`)
+    throw refusal(name, ': reading it has thrown an exception', cause)
   }
+}
+
+function refusal(name: string, reason: string, cause?: unknown): WireError {
+  const message = `the value is not a valid payload of ${name}${reason}`
+  return new WireError('WIRE_PAYLOAD_INVALID', message, cause)
 }

@@ -22,6 +22,7 @@ import {
 } from '@myelin/base/check'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { decodeMsgpack, encodeMsgpack } from '../encoding/msgpack.ts'
+import { namingField } from '../encoding/refused-field.ts'
 import { WireError } from '../errors.ts'
 import type { MessageType } from './message-types.ts'
 
@@ -71,7 +72,7 @@ export function schemaType<Payload extends object>(
     }
     const fault = relate?.(payload)
     if (fault !== undefined) throw payloadError(name, `the fields contradict each other: ${fault}`)
-    return encodeMsgpack(map)
+    return namingField(encodeMsgpack, map)
   }
 
   function decode(bytes: Uint8Array): Result<Payload, string> {

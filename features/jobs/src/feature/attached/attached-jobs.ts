@@ -17,7 +17,7 @@ import {
   type WaitOptions,
   type WorkOptions,
 } from '../../options.ts'
-import { checkBy, type Queue, queueParts } from '../../queue-contracts.ts'
+import { declaredBy, type Queue, queueParts } from '../../queue-contracts.ts'
 import { inSendSpan } from '../../spans.ts'
 import { encodeValue } from '../../values.ts'
 import { workTerms } from '../../work-terms.ts'
@@ -75,8 +75,8 @@ export function attachedJobs(door: ProgramDoor<JobMethods>): AttachedJobs {
     submit: async (given: Queue, value?: unknown, options: SubmitOptions = {}) => {
       const { queue, contract } = queueParts(given)
       checkOptions('jobs.submit', options, submitRules)
-      const input = encodeValue('input', value)
-      if (contract !== undefined) await checkBy(contract, ['input', input])
+      let input = encodeValue('input', value)
+      if (contract !== undefined) input = await declaredBy(contract, ['input', input])
       const { id } = await inSendSpan(programTracer, { queue, parent: options.trace }, (trace) =>
         callJobs(door, 'job-submit', { ...options, queue, input, trace, isExact: true }),
       )

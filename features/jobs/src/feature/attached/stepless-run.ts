@@ -11,7 +11,7 @@ import type { JobHandler, RunningJob } from '../../handler.ts'
 import { detailsOf, reasonOf } from '../../handler-errors.ts'
 import { encodeOrRefuse } from '../../handler-run.ts'
 import { isParts, streamParts } from '../../part-stream.ts'
-import { checkBy, parsedBy, refusal } from '../../queue-contracts.ts'
+import { declaredBy, parsedBy, refusal } from '../../queue-contracts.ts'
 import { decodeValue, encodeValue } from '../../values.ts'
 import { failureText } from '../program-failure.ts'
 import type { JobMethods } from '../protocol.ts'
@@ -43,8 +43,7 @@ export async function runJob(given: GivenJob, parts: RunParts): Promise<void> {
     )
     stop.signal.throwIfAborted()
     const stored = encodeOrRefuse('result', result)
-    if (parts.contract !== undefined) await checkBy(parts.contract, ['output', stored], refusal)
-    ending = { result: stored }
+    ending = { result: await declaredBy(parts.contract, ['output', stored], refusal) }
   } catch (thrown) {
     const isFinal = thrown instanceof Refusal
     if (!isFinal && !stop.signal.aborted)

@@ -8,7 +8,7 @@ import { openWaits } from '../../journal-reader.ts'
 import { type HistoryEntry, historyOf } from '../../steps/history.ts'
 import { Inbox } from '../../steps/inbox.ts'
 import { JournalIndex } from '../../steps/journal-index.ts'
-import { decodeValue } from '../../values.ts'
+import { shownValue } from '../../values.ts'
 import { valueText } from './phrases.ts'
 import { type Reading, Readings } from './readings.ts'
 import { StepResults } from './step-results.ts'
@@ -84,7 +84,7 @@ export class JobWatch {
       if (retrier.clock.monotonicMs() - startMs < nearMs)
         bytes ??= await this.#call(() => backend.input({ id, isWhole: true }))
       if (bytes === undefined) return 'large'
-      const value = decodeValue('input', bytes) ?? ''
+      const value = shownValue('input', bytes) ?? ''
       return { text: valueText(value, valueLengthMax), start: valueText(value, startLengthMax) }
     })
   }
@@ -134,7 +134,7 @@ export class JobWatch {
       status,
       index,
       inbox: new Inbox({ id, task: this.#task }, index),
-      decode: decodeValue,
+      decode: shownValue,
     }
     const history = historyOf(read, false)
     const unnamed = (status.sleep?.messages ?? []).filter(
@@ -202,7 +202,7 @@ function versionOf({ state, attempt, startedMs, endedMs, sleep }: JobStatus): st
 
 /** Texts follow each other directly, and other values get lines of their own. */
 function partText(part: Uint8Array): string {
-  const value = decodeValue('part', part)
+  const value = shownValue('part', part)
   const isText = typeof value === 'string' || value instanceof Uint8Array
   return isText
     ? valueText(value).slice(-outputLengthMax - 1)

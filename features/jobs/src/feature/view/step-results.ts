@@ -4,7 +4,7 @@ import { mib } from '@myelin/base'
 import type { JournalEntry } from '../../journal.ts'
 import { decodeField } from '../../rpc/fields.ts'
 import { childEndField, outcomeField } from '../../steps/entries.ts'
-import { decodeValue } from '../../values.ts'
+import { shownValue } from '../../values.ts'
 import { reasonLengthMax, valueText } from './phrases.ts'
 
 /** One look reads no further results after so many bytes, since they would hold up all other reads. */
@@ -45,6 +45,6 @@ export class StepResults {
 function textOf({ kind, data }: JournalEntry, lengthMax: number): string | undefined {
   const end =
     kind === 'child-end' ? decodeField(childEndField, data) : decodeField(outcomeField, data)
-  const value = end && decodeValue('step result', end.value)
+  const value = end && shownValue('step result', end.value)
   return (value ?? undefined) === undefined ? undefined : valueText(value, lengthMax)
 }
