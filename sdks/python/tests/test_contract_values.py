@@ -4,12 +4,15 @@ import datetime
 import importlib.util
 import pickle
 import unittest
+import uuid
+from typing import Any, Literal
 
 import myelin
+from myelin import payloads
 from myelin.contracts import _Misfit
 
 if HAS_PYDANTIC := importlib.util.find_spec("pydantic") is not None:
-    from pydantic import BaseModel, ConfigDict, Field, field_validator
+    from pydantic import BaseModel, ConfigDict, Field, SecretStr, field_validator, model_validator
 
     class Item(BaseModel):
         model_config = ConfigDict(strict=True, extra="forbid")
@@ -24,6 +27,36 @@ if HAS_PYDANTIC := importlib.util.find_spec("pydantic") is not None:
                 raise ValueError(f"{card} is blocked")
             return card
 
+    class User(BaseModel):
+        name: str
+
+    class StoredUser(User):
+        hash: SecretStr
+
+    class Price(BaseModel):
+        cents: int
+
+        @field_validator("cents")
+        @classmethod
+        def _from_euros(cls, euros: int) -> int:
+            return euros * 100
+
+    class Renamed(User):
+        @model_validator(mode="before")
+        @classmethod
+        def _rename(cls, given: dict[str, Any]) -> dict[str, Any]:
+            return {"name": given.get("login")}
+
+    class Patch(BaseModel):
+        kind: Literal["patch"] = "patch"
+        id: uuid.UUID = Field(default_factory=uuid.uuid4)
+        name: str | None = None
+        more: Any = None
+
+    class Blob(BaseModel):
+        model_config = ConfigDict(ser_json_bytes="base64")
+        data: bytes
+
 
 @unittest.skipUnless(HAS_PYDANTIC, "Pydantic is not installed")
 class ContractValues(unittest.TestCase):
@@ -37,9 +70,9 @@ class ContractValues(unittest.TestCase):
         return str(caught.exception)
 
     def test_a_model_travels_as_its_json_with_aliases(self):
-        sent = self.refund._dump("input", [Item(orderId=7)])
-        self.assertEqual(sent, [{"orderId": 7, "day": "2027-01-04", "card": ""}])
-        self.assertEqual(self.refund._parse("input", sent), [Item(orderId=7)])
+        sent = self.refund._dump("input", [Item(orderId=7, day=datetime.date(2027, 1, 5))])
+        self.assertEqual(sent, [{"orderId": 7, "day": "2027-01-05"}])
+        self.assertEqual(self.refund._parse("input", sent), [Item(orderId=7, day=datetime.date(2027, 1, 5))])
 
     def test_a_plain_value_travels_as_it_was_given(self):
         self.assertEqual(self.refund._dump("input", [{"orderId": 7}]), [{"orderId": 7}])
@@ -58,3 +91,34 @@ class ContractValues(unittest.TestCase):
 
     def test_a_contract_reaches_another_process(self):
         self.assertEqual(pickle.loads(pickle.dumps(self.refund))._parse("output", 1), 1.0)
+
+    def test_only_declared_fields_leave(self) -> None:
+        stored, ann = StoredUser(name="ann", hash="secret"), {"name": "ann"}
+        for kind, given, leaves in [
+            (User, stored, ann),
+            (User, {**ann, "hash": "secret"}, ann),
+            (list[User] | None, [stored, {**ann, "hash": "secret"}], [ann, ann]),
+            (dict[int, User], {1: {**ann, "hash": "secret"}}, {"1": ann}),
+            (Renamed, {"login": "ann", "hash": "secret"}, {"login": "ann"}),
+            (Price, {"cents": 2, "hash": "secret"}, {"cents": 2}),
+            (Patch, {"more": {"a": [{"b": 1}]}, "hash": "secret"}, {"more": {"a": [{"b": 1}]}}),
+        ]:
+            self.assertEqual(myelin.contract("user", output=kind)._dump("output", given), leaves)
+
+    def test_a_model_that_would_arrive_changed_is_refused(self) -> None:
+        for kind, given, path in [
+            (StoredUser, StoredUser(name="ann", hash="secret"), "hash"),
+            (StoredUser, {"name": "ann", "hash": SecretStr("secret")}, "hash"),
+            (list[Price], [Price(cents=2)], r"\[0\].cents"),
+            (Patch, Patch(more={"span": (1, 2)}), "more.span"),
+        ]:
+            with self.assertRaisesRegex(_Misfit, f": {path}: It would arrive changed"):
+                myelin.contract("user", input=kind)._dump("input", given)
+        with self.assertRaisesRegex(TypeError, " at hash: "):
+            payloads.encode("user", StoredUser(name="ann", hash="secret"))
+
+    def test_a_model_arrives_with_its_bytes_and_its_unset_fields(self) -> None:
+        for given in (Blob(data=b"abc"), Patch(name=None)):
+            sides = myelin.contract("any", input=type(given))
+            self.assertEqual(sides._parse("input", sent := sides._dump("input", given)), given)
+        self.assertEqual(sent, {"kind": "patch", "id": str(given.id), "name": None})

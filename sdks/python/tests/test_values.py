@@ -5,9 +5,11 @@ import dataclasses
 import datetime
 import enum
 import importlib.util
+import os
 import unittest
 import uuid
 from typing import Any
+from unittest import mock
 
 import myelin
 from myelin import MyelinError, payloads
@@ -83,6 +85,13 @@ class Values(unittest.TestCase):
     def test_only_an_exact_json_string_loses_its_quotes(self) -> None:
         self.assertEqual(payloads.text_of("quote", b'"To be"'), "To be")
         self.assertEqual(payloads.text_of("quote", b'"To be"\n'), '"To be"\n')
+
+    def test_the_agent_passes_a_value_on_without_building_it(self) -> None:
+        # As objects of JavaScript, it would take 170 MB.
+        value: list[Any] = [{}] * 3_000_000
+        with mock.patch.dict(os.environ, NODE_OPTIONS="--max-old-space-size=128"), Agent() as agent:
+            agent.jobs.work("echo", lambda job: job.input)
+            self.assertEqual(len(agent.jobs.submit("echo", value).result(timeout=100)), len(value))
 
     def test_dataclasses_travel(self) -> None:
         id = uuid.UUID(int=1)

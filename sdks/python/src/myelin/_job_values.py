@@ -33,8 +33,7 @@ def pack(kind: Kind, value: Any) -> Packed:
     try:
         data = _encode_mended(value) if kind == "step result" else _encode(value)
     except (TypeError, ValueError) as error:
-        place = refused_field(value, lambda field: exact(plain(field, is_converted=True)))
-        place = place or refused_field(value, _encode)
+        place = refused_field(value, _encode)
         reason = f"{place}, {error}" if place else f" {error}"
         raise MyelinError("JOB_INPUT", f"the {kind} cannot be stored:{reason}", "usage") from None
     if len(data) > (most := _KIB_MAX[kind]) << 10:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import datetime
 import enum
+import math
 from collections.abc import Callable, Iterable
 from decimal import Decimal
 from pathlib import PurePath
@@ -41,6 +43,26 @@ def plain(value: Any, depth: int = 0, is_converted: bool = False) -> Any:
 
 def refused_field(value: Any, encode: Callable[[Any], object]) -> str:
     """A text such as `` at steps[2].usage``, or an empty one if no single field is the reason."""
+    # The tuples of a dataclass are not the reason.
+    inner = _refused_field(value, lambda field: encode(plain(field, is_converted=True)))
+    return inner or _refused_field(value, encode)
+
+
+def naming_field[Encoded](encode: Callable[[Any], Encoded], value: Any, verb: str = "sent") -> Encoded:
+    """Calls ``encode``, and adds the path of the field to its refusal."""
+    try:
+        return encode(value)
+    except (TypeError, ValueError, OverflowError) as error:
+        kind = next(kind for kind in (TypeError, ValueError, OverflowError) if isinstance(error, kind))
+        raise kind(f"the value cannot be {verb}{refused_field(value, encode)}: {error}") from None
+
+
+def is_secret(value: object) -> bool:
+    """Pydantic writes a row of stars for it."""
+    return hasattr(value, "get_secret_value")
+
+
+def _refused_field(value: Any, encode: Callable[[Any], object]) -> str:
     path = ""
     seen: list[Any] = []
     while len(seen) < _LEVELS_SHOWN and not any(value is other for other in seen):
@@ -63,15 +85,21 @@ def _fields_of(value: Any) -> Iterable[tuple[str, Any]]:
     return ()
 
 
+def _is_lost_in_json(value: Any) -> bool:
+    if isinstance(value, (dict, list, tuple, set, frozenset)):
+        return any(map(_is_lost_in_json, value.values() if isinstance(value, dict) else value))
+    return not math.isfinite(value) if isinstance(value, float) else is_secret(value)
+
+
 def _form_of(value: Any) -> Any:
     if value is None or isinstance(value, (str, int, float, bytes, type, Extension, Packed)):
         return value
     if hasattr(value, "model_dump"):
-        try:
-            return value.model_dump(mode="json")
-        except ValueError:
-            # Pydantic does not say which field it refuses, and this form keeps the field as it is.
-            return value.model_dump()
+        # This form keeps the fields as they are, so it shows the one that is refused.
+        fields = value.model_dump()
+        with contextlib.suppress(ValueError):
+            return fields if _is_lost_in_json(fields) else value.model_dump(mode="json")
+        return fields
     if dataclasses.is_dataclass(value):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
     if isinstance(value, enum.Enum):

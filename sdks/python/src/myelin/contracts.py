@@ -1,7 +1,7 @@
 """Contracts: the types of the input and the output of a message type or a queue (docs/guides/contracts.md).
 
-A sender checks a value and sends it as it was given, a model as its JSON. Only the receiver uses the parsed
-value. Pydantic is imported when the first contract with a type is made.
+A sender checks a value and sends its declared fields, those of a model as JSON. Only the receiver uses the
+parsed value. Pydantic is imported when the first contract with a type is made.
 """
 
 from __future__ import annotations
@@ -10,13 +10,18 @@ import json
 from typing import Any, Generic, Literal, TypeVar, overload
 
 from ._contract_issues import describe_issues
-from ._plain import plain
 from .errors import MyelinError, Refused
 
 # The defaults apply to a call with the name of a type.
 Input = TypeVar("Input", default=Any)
 Output = TypeVar("Output", default=Any)
 Side = Literal["input", "output"]
+
+_CHANGED = {
+    "type": "changed",
+    "input": None,
+    "msg": "It would arrive changed; pass a dict with the plain input of this field",
+}
 
 
 class _Misfit(Refused):
@@ -45,11 +50,26 @@ class Contract(Generic[Input, Output]):
 
     def _dump(self, side: Side, value: Any, noun: str | None = None) -> Any:
         """The plain value to send, checked as its receiver will check it. Raises ``_Misfit``."""
-        if self._adapters[side] is None:
+        if (adapter := self._adapters[side]) is None:
             return value
-        sent = _plain_form(value)
-        self._parse(side, sent, noun)
-        return sent
+        from ._contract_values import declared, differences, forms
+
+        def parse(form: Any) -> Any:
+            return self._parse(side, form, noun)
+
+        refusals: list[_Misfit] = []
+        # A caller may read an answer without a schema, so that keeps its defaults.
+        for form in forms(adapter, value, omits_defaults=side == "input"):
+            try:
+                parsed = parse(form)
+            except _Misfit as misfit:
+                refusals.append(misfit)
+                continue
+            changed = () if form is value else differences(value, parsed)
+            if not (issues := [{"loc": path, **_CHANGED} for path in changed]):
+                return declared(form, parsed, parse, _Misfit)
+            refusals.append(self._misfit(side, describe_issues(issues), noun))
+        raise refusals[0] if refusals else self._misfit(side, "it has no plain form", noun)
 
     def _parse(self, side: Side, value: Any, noun: str | None = None) -> Any:
         """The typed form of a plain value that has arrived. Raises ``_Misfit``, which calls it ``noun``."""
@@ -97,19 +117,6 @@ def _adapter_of(kind: Any) -> Any:
         message = 'a contract needs Pydantic 2; install it with: pip install "pydantic>=2"'
         raise MyelinError("BASE_OPTION", message, "usage") from None
     return TypeAdapter(kind)
-
-
-def _plain_form(value: Any) -> Any:
-    """Fields have their aliases, which the receiver expects, and computed fields are left out."""
-    from pydantic_core import to_jsonable_python
-
-    if _json_of(value) is not None:
-        return value
-    try:
-        return to_jsonable_python(value, by_alias=True, round_trip=True)
-    except ValueError:
-        # Bytes that are no text have no JSON, but a job can store them.
-        return plain(value, is_converted=True)
 
 
 def _json_of(value: Any) -> str | None:

@@ -5,14 +5,12 @@ from __future__ import annotations
 import contextlib
 import json
 import re
-from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from . import _msgpack, _tensor_values, tensors
+from ._exact_json import require_exact, to_json
 from ._frames import Buffer
-from ._plain import converted, plain, refused_field
-
-Encoded = TypeVar("Encoded")
+from ._plain import converted, naming_field, plain
 
 BUILT_IN = frozenset(
     (
@@ -41,7 +39,8 @@ _OF_BYTES = ("data", "echo")
 Text = str
 """A ``str`` always arrives as text, also if it looks like JSON."""
 
-_to_json = json.JSONEncoder(separators=(",", ":"), default=converted).encode
+# Only Python reads it, so it may have NaN.
+_beside_tensors = json.JSONEncoder(separators=(",", ":"), default=converted).encode
 
 
 def type_name(name: str) -> str:
@@ -59,22 +58,24 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
     if value is None and type != "json":
         return b""
     if type in BUILT_IN:
-        return _naming_field(_to_msgpack, value)
+        return naming_field(_to_msgpack, value)
     if isinstance(value, str) and type != "json":
         is_marked = marks_text and type not in _OF_BYTES and _needs_mark(value)
         return (value + _TEXT_MARK if is_marked else value).encode()
     if hasattr(value, "__array__"):
         return _to_safetensors({"": value})
     if isinstance(value, dict) and value and all(hasattr(item, "__array__") for item in value.values()):
+        require_exact(value)
         return _to_safetensors(value)
     try:
-        return _naming_field(_to_json, value).encode()
-    except TypeError:
-        rest, found, paths = _tensor_values.split(value)
+        return naming_field(to_json, value).encode()
+    except TypeError, ValueError:
+        naming_field(require_exact, value)
+        rest, found, paths = naming_field(_tensor_values.split, value)
         # A number of NumPy must not turn JSON into a file that its receiver does not expect.
         if type == "json" or all(map(_is_number, found.values())):
             raise
-    return _tensor_values.encode(_naming_field(_to_json, rest), found, paths)
+    return _tensor_values.encode(naming_field(_beside_tensors, rest), found, paths)
 
 
 def decode(type: str, payload: bytes) -> Any:
@@ -117,11 +118,3 @@ def _to_msgpack(value: Any) -> bytes:
         return _msgpack.encode(value)
     except TypeError:
         return _msgpack.encode(plain(value, is_converted=True))
-
-
-def _naming_field(encode: Callable[[Any], Encoded], value: Any) -> Encoded:
-    try:
-        return encode(value)
-    except (TypeError, ValueError, OverflowError) as error:
-        kind = next(kind for kind in (TypeError, ValueError, OverflowError) if isinstance(error, kind))
-        raise kind(f"the value cannot be sent{refused_field(value, encode)}: {error}") from None

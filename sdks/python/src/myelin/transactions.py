@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from . import _msgpack
 from ._calls import Flow, call, exact, follow
 from ._link import Link
+from ._plain import naming_field
 from .locks import Lock, requiring
 
 if TYPE_CHECKING:
@@ -88,7 +89,7 @@ class Transaction:
     def _change(self, **change: Any) -> None:
         self._require_open()
         for part in change.values():
-            exact(part)
+            naming_field(exact, part, "stored")
         # The caller may go on using what it has passed.
         self._unsent.append(_msgpack.decode(_msgpack.encode(change)))
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._calls import Flow, exact, milliseconds
+from ._plain import naming_field
 from .locks import Lock, requiring
 from .methods import Methods
 from .transactions import Transaction, within
@@ -119,8 +120,9 @@ class Vault:
             after = page[-1]
 
     async def set(self, key: str, value: Any, *, lock: Lock | None = None) -> None:
+        naming_field(exact, value, "stored")
         with requiring(lock, self._agent.link) as held:
-            await self._methods.vault_set(**self._scope(), **held, key=key, value=exact(value))
+            await self._methods.vault_set(**self._scope(), **held, key=key, value=value)
 
     async def delete(self, key: str, *, lock: Lock | None = None) -> None:
         with requiring(lock, self._agent.link) as held:

@@ -1,0 +1,47 @@
+"""JSON that reads back equal (docs/reference/values.md). The ``json`` module alone would turn tuples into
+lists and keys into texts, and would write ``NaN``, which other languages cannot read."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from ._plain import converted
+
+_DEPTH_MAX = 256
+_SCALARS = frozenset((str, int, float, bool, type(None)))
+
+
+def _converted(value: object) -> Any:
+    form = converted(value)
+    if type(form) not in _SCALARS:
+        require_exact(form, is_converted=True)
+    return form
+
+
+_encode = json.JSONEncoder(separators=(",", ":"), default=_converted, allow_nan=False).encode
+
+
+def to_json(value: Any) -> str:
+    """Raises TypeError or ValueError for a value that would arrive changed."""
+    require_exact(value)
+    return _encode(value)
+
+
+def require_exact(value: Any, depth: int = 0, is_converted: bool = False) -> None:
+    """Checks the lists and dicts of a value. Tuples may stand in what a dataclass was converted to."""
+    if isinstance(value, dict):
+        for key in value:
+            if not isinstance(key, str):
+                raise TypeError(f"the keys of a dict must be texts, not {type(key).__name__}")
+        value = value.values()
+    elif not isinstance(value, list):
+        if not isinstance(value, tuple):
+            return
+        if not is_converted:
+            raise TypeError("a tuple would arrive as a list; use a list")
+    if depth >= _DEPTH_MAX:
+        raise ValueError(f"the value has more than {_DEPTH_MAX} levels, or contains itself")
+    for item in value:
+        if type(item) not in _SCALARS:
+            require_exact(item, depth + 1, is_converted)
