@@ -55,8 +55,13 @@ function rawJson(text: string): unknown {
 function hasLargeNumber(value: unknown): boolean {
   if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER
   if (typeof value !== 'object' || value === null) return false
-  if (Array.isArray(value)) return value.some(hasLargeNumber)
-  for (const key in value) if (hasLargeNumber(value[key as keyof object])) return true
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length; at += 1) if (hasLargeNumber(value[at])) return true
+  } else
+    for (const key in value) {
+      const member: unknown = value[key as keyof object]
+      if (typeof member !== 'string' && hasLargeNumber(member)) return true
+    }
   return false
 }
 

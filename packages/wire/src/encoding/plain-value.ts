@@ -12,7 +12,7 @@ export interface ValueForm {
   readonly depthMax: number
   /** What an undefined item of a list becomes. By default it is refused. */
   readonly undefinedItem?: null
-  /** Gets all but texts, booleans, null, lists and plain objects. Returns what to encode, or throws `UnfitValue`. */
+  /** Gets all but texts, booleans, null, ordinary numbers, lists and plain objects. Returns what to encode, or throws `UnfitValue`. */
   leaf(value: unknown): unknown
 }
 
@@ -48,19 +48,22 @@ export function pathText(steps: readonly (string | number)[]): string {
 /** Why a list or a plain object would lose a part of itself, apart from its items. */
 export function containerFault(container: object): string | undefined {
   if (!Array.isArray(container)) {
-    for (const key of Object.getOwnPropertySymbols(container))
-      if (Object.prototype.propertyIsEnumerable.call(container, key))
-        return 'a field whose key is a symbol would be lost; use a text as its key'
-    return undefined
+    const symbols = Object.getOwnPropertySymbols(container)
+    if (symbols.length === 0 || !hasListed(container, symbols)) return undefined
+    return 'a field whose key is a symbol would be lost; use a text as its key'
   }
   const isList = container.constructor === Array || container.constructor?.name === 'Array'
   if (isList && Object.values(container).length === container.length) return undefined
   return 'a list would lose its holes, its class or its named fields; use Array.from(list)'
 }
 
+function hasListed(object: object, keys: readonly symbol[]): boolean {
+  return keys.some((key) => Object.prototype.propertyIsEnumerable.call(object, key))
+}
+
 function plain(given: unknown, key: string | number, depth: number, form: ValueForm): unknown {
-  if (typeof given === 'string' || typeof given === 'boolean' || given === null) return given
-  const value = typeof given === 'object' ? converted(given, key) : given
+  if (isKept(given)) return given
+  const value = typeof given === 'object' ? converted(given as object, key) : given
   if (typeof value !== 'object') return typeof value === 'string' ? value : form.leaf(value)
   if (value === null) return value
   const isList = Array.isArray(value)
@@ -70,6 +73,13 @@ function plain(given: unknown, key: string | number, depth: number, form: ValueF
   const fault = containerFault(value)
   if (fault !== undefined) throw new UnfitValue(fault)
   return isList ? plainList(value, depth + 1, form) : plainFields(value, depth + 1, form)
+}
+
+/** Most fields are such, and every encoding keeps them. */
+function isKept(value: unknown): boolean {
+  if (typeof value === 'number')
+    return value === 0 ? 1 / value > 0 : Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  return typeof value === 'string' || typeof value === 'boolean' || value === null
 }
 
 /** A `Buffer` has `toJSON` too, but it is bytes. */
@@ -88,6 +98,7 @@ function plainList(list: readonly unknown[], depth: number, form: ValueForm): re
   try {
     for (; at < list.length; at += 1) {
       const given = list[at]
+      if (isKept(given)) continue
       let item = plain(given, at, depth, form)
       if (item === undefined) item = form.undefinedItem
       if (item === undefined) throw new UnfitValue('undefined would arrive as null; use null')
@@ -106,8 +117,10 @@ function plainFields(fields: Record<string, unknown>, depth: number, form: Value
   let copy: Record<string, unknown> | undefined
   let key = ''
   try {
-    for (key of Object.keys(fields)) {
-      const given = fields[key]
+    for (const name in fields) {
+      const given = fields[name]
+      if (isKept(given) || !Object.hasOwn(fields, name)) continue
+      key = name
       const item = plain(given, key, depth, form)
       if (item !== undefined && Object.is(item, given)) continue
       copy ??= { ...fields }

@@ -30,18 +30,17 @@ def to_json(value: Any) -> str:
 
 def require_exact(value: Any, depth: int = 0, is_converted: bool = False) -> None:
     """Checks the lists and dicts of a value. Tuples may stand in what a dataclass was converted to."""
-    if isinstance(value, dict):
-        for key in value:
-            if not isinstance(key, str):
-                raise TypeError(f"the keys of a dict must be texts, not {type(key).__name__}")
-        value = value.values()
-    elif not isinstance(value, list):
-        if not isinstance(value, tuple):
-            return
-        if not is_converted:
-            raise TypeError("a tuple would arrive as a list; use a list")
-    if depth >= _DEPTH_MAX:
+    if depth >= _DEPTH_MAX and isinstance(value, (dict, list, tuple)):
         raise ValueError(f"the value has more than {_DEPTH_MAX} levels, or contains itself")
-    for item in value:
-        if type(item) not in _SCALARS:
-            require_exact(item, depth + 1, is_converted)
+    if isinstance(value, dict):
+        for key, item in value.items():
+            if type(key) is not str and not isinstance(key, str):
+                raise TypeError(f"the keys of a dict must be texts, not {type(key).__name__}")
+            if type(item) not in _SCALARS:
+                require_exact(item, depth + 1, is_converted)
+    elif isinstance(value, list) or (is_converted and isinstance(value, tuple)):
+        for item in value:
+            if type(item) not in _SCALARS:
+                require_exact(item, depth + 1, is_converted)
+    elif isinstance(value, tuple):
+        raise TypeError("a tuple would arrive as a list; use a list")

@@ -64,7 +64,7 @@ def encode(type: str, value: Any, *, marks_text: bool = True) -> Buffer:
         return (value + _TEXT_MARK if is_marked else value).encode()
     if hasattr(value, "__array__"):
         return _to_safetensors({"": value})
-    if isinstance(value, dict) and value and all(hasattr(item, "__array__") for item in value.values()):
+    if isinstance(value, dict) and _has_only_arrays(value):
         require_exact(value)
         return _to_safetensors(value)
     try:
@@ -98,6 +98,13 @@ def text_of(type: str, payload: bytes) -> str:
         with contextlib.suppress(ValueError):
             return str(json.loads(text))
     return text
+
+
+def _has_only_arrays(value: dict[Any, Any]) -> bool:
+    for item in value.values():
+        if not hasattr(item, "__array__"):
+            return False
+    return bool(value)
 
 
 def _is_number(item: Any) -> bool:
