@@ -146,10 +146,14 @@ export const table: Readonly<Record<string, Row>> = {
   'named-list': { typescript: 'a'.match(/a/), refusedBy: all },
   tuple: { python: '(1, 2)', refusedBy: all },
   'other-key': {
-    typescript: { [Symbol('key')]: 1 },
     python: '{1: "a"}',
     java: 'Map.of(1, "a")',
     refusedBy: all,
+  },
+  'symbol-key': {
+    typescript: { id: 'a', [Symbol('key')]: 1 },
+    becomes: 'order',
+    refusedBy: stores,
   },
   'long-decimal': { java: 'new BigDecimal("0.12345678901234567890123")', refusedBy: all },
 }

@@ -71,10 +71,25 @@ function runLastCallbacks(): void {
   }
 }
 
+/** `Buffer.from` has a pool too, but takes twice as long for a short text. */
+const poolBytes = 8192
+let pool: { readonly bytes: Buffer; readonly memory: ArrayBufferLike; used: number } | undefined
+
 /** Encodes text that is no key and is soon dropped. Short results share their memory. */
 export function utf8EncodePooled(text: string): Uint8Array {
-  const { buffer, byteOffset, length } = Buffer.from(text)
-  return new Uint8Array(buffer, byteOffset, length)
+  // A code unit takes at most three bytes.
+  const bytesMax = 3 * text.length
+  if (bytesMax > poolBytes / 2) {
+    const { buffer, byteOffset, length } = Buffer.from(text)
+    return new Uint8Array(buffer, byteOffset, length)
+  }
+  if (pool === undefined || pool.used + bytesMax > poolBytes) {
+    const bytes = Buffer.alloc(poolBytes)
+    pool = { bytes, memory: bytes.buffer, used: 0 }
+  }
+  const encoded = new Uint8Array(pool.memory, pool.used, pool.bytes.write(text, pool.used))
+  pool.used += encoded.length
+  return encoded
 }
 
 /** Tells the programmer of a mistake that does not stop the call. */

@@ -10,7 +10,7 @@ import { ByteWriter, isBytes, ok, type Result, utf8Decode, utf8EncodePooled } fr
 import { WireError } from '../errors.ts'
 import { decodeMsgpack, encodeMsgpack, MsgpackExtension, MsgpackTimestamp } from './msgpack.ts'
 import { limitsOfSize, type MsgpackFault } from './msgpack-scan.ts'
-import { containerFault } from './plain-value.ts'
+import { listFault } from './plain-value.ts'
 
 const [float64, int64, shortText] = [0xcb, 0xd3, 0xa0]
 /** Tokens of a model are such texts. They skip the library, whose set-up costs more than they do. */
@@ -78,8 +78,11 @@ export function decodeWholeMsgpack(bytes: Uint8Array): Result<unknown, MsgpackFa
 /** Throws on its way for what MessagePack would change without a word. */
 function hasExactForms(value: unknown): boolean {
   if (!isContainer(value)) return needsExactForm(value)
-  const fault = containerFault(value)
+  const fault = Array.isArray(value) ? listFault(value) : undefined
   if (fault !== undefined) throw refusal(fault)
+  const isListed = (key: symbol) => Object.prototype.propertyIsEnumerable.call(value, key)
+  if (Object.getOwnPropertySymbols(value).some(isListed))
+    throw refusal('a field whose key is a symbol would be lost; use a text as its key')
   let isFound = false
   for (const item of Object.values(value)) if (hasExactForms(item)) isFound = true
   return isFound

@@ -35,7 +35,7 @@ export class UnfitValue extends Error {
 
 /** Returns what to encode, and copies only what changes. Throws `UnfitValue`, and what `toJSON` throws. */
 export function plainValue(value: unknown, form: ValueForm): unknown {
-  return plain(value, '', 0, form)
+  return isPlain(value, form.depthMax) ? value : plain(value, '', 0, form)
 }
 
 export function pathText(steps: readonly (string | number)[]): string {
@@ -45,20 +45,28 @@ export function pathText(steps: readonly (string | number)[]): string {
   return steps.length === 0 ? '' : ` at ${shown.join('').replace(/^\./, '')}`
 }
 
-/** Why a list or a plain object would lose a part of itself, apart from its items. */
-export function containerFault(container: object): string | undefined {
-  if (!Array.isArray(container)) {
-    const symbols = Object.getOwnPropertySymbols(container)
-    if (symbols.length === 0 || !hasListed(container, symbols)) return undefined
-    return 'a field whose key is a symbol would be lost; use a text as its key'
-  }
-  const isList = container.constructor === Array || container.constructor?.name === 'Array'
-  if (isList && Object.values(container).length === container.length) return undefined
+/** Why a list would lose a part of itself, apart from its items. */
+export function listFault(list: readonly unknown[]): string | undefined {
+  const isList = list.constructor === Array || list.constructor?.name === 'Array'
+  if (isList && Object.values(list).length === list.length) return undefined
   return 'a list would lose its holes, its class or its named fields; use Array.from(list)'
 }
 
-function hasListed(object: object, keys: readonly symbol[]): boolean {
-  return keys.some((key) => Object.prototype.propertyIsEnumerable.call(object, key))
+/** Nearly all values need no change, and this finds that out faster than `plain`. In doubt it says no. */
+function isPlain(value: unknown, levels: number): boolean {
+  if (typeof value !== 'object' || value === null) return isKept(value)
+  if (levels === 0 || (value as { readonly toJSON?: unknown }).toJSON !== undefined) return false
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length; at += 1)
+      if (typeof value[at] !== 'string' && !isPlain(value[at], levels - 1)) return false
+    return listFault(value) === undefined
+  }
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  for (const key in value) {
+    const member: unknown = value[key as keyof object]
+    if (typeof member !== 'string' && !isPlain(member, levels - 1)) return false
+  }
+  return true
 }
 
 function plain(given: unknown, key: string | number, depth: number, form: ValueForm): unknown {
@@ -70,7 +78,7 @@ function plain(given: unknown, key: string | number, depth: number, form: ValueF
   if (!isList && !isPlainObject(value)) return form.leaf(value)
   if (depth >= form.depthMax)
     throw new UnfitValue(`it has more than ${form.depthMax} levels, or contains itself`)
-  const fault = containerFault(value)
+  const fault = isList ? listFault(value) : undefined
   if (fault !== undefined) throw new UnfitValue(fault)
   return isList ? plainList(value, depth + 1, form) : plainFields(value, depth + 1, form)
 }
