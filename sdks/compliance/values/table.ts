@@ -76,6 +76,7 @@ export const table: Readonly<Record<string, Row>> = {
     rust: '{"$bytes":"AP8B"}',
     refusedBy: ['message'],
   },
+  'empty-list': { ...same([], '[]'), go: '[]any{}', java: 'List.of()' },
   nested: {
     typescript: { agent: 'a', name: 'b', '': [[], {}] },
     python: '{"agent": "a", "name": "b", "": [[], {}]}',
@@ -143,7 +144,12 @@ export const table: Readonly<Record<string, Row>> = {
   buffer: { typescript: Buffer.of(0, 255, 1), becomes: 'bytes', refusedBy: ['message'] },
   hole: { typescript: new Array(1), refusedBy: all },
   'undefined-item': { typescript: [undefined], refusedBy: all, except: ['step'] },
-  'named-list': { typescript: 'a'.match(/a/), refusedBy: all },
+  match: { typescript: 'a'.match(/a/), refusedBy: all },
+  'named-field': {
+    typescript: Object.assign([], { total: 0 }),
+    becomes: 'empty-list',
+    refusedBy: stores,
+  },
   tuple: { python: '(1, 2)', refusedBy: all },
   'other-key': {
     python: '{1: "a"}',
