@@ -118,9 +118,13 @@ function encodePlain(kind: ValueKind, plain: unknown): Uint8Array {
   }
 }
 
+/** What has no broken text stays as it is, so the encoder still refuses it for any other reason. */
 function withWholeTexts(plain: unknown): unknown {
   if (typeof plain === 'string') return plain.toWellFormed()
-  if (Array.isArray(plain)) return plain.map(withWholeTexts)
-  if (typeof plain !== 'object' || plain === null || !isPlainObject(plain)) return plain
-  return Object.fromEntries(Object.entries(plain).map((pair) => pair.map(withWholeTexts)))
+  if (!Array.isArray(plain) && !isPlainObject(plain)) return plain
+  const given = Object.entries(plain)
+  const whole = given.map((pair) => pair.map(withWholeTexts))
+  if (whole.every((pair, at) => pair.every((one, side) => Object.is(one, given[at]?.[side]))))
+    return plain
+  return Array.isArray(plain) ? plain.map((_, at) => whole[at]?.[1]) : Object.fromEntries(whole)
 }

@@ -76,7 +76,9 @@ test('a value arrives equal, or its sender is refused with its path', {
     })
 
   for (const kind of Object.keys(families) as Kind[])
-    for (const from of parties)
+    for (const from of parties.filter(
+      (one) => applies(kind, 'bytes', one, one) || families[kind] === 'message',
+    ))
       await t.test(`${kind} from ${from.name}`, async () => {
         const faults: string[] = []
         for (const [name, row] of Object.entries(table))

@@ -50,7 +50,15 @@ export const programs: Readonly<Record<Exclude<Language, 'typescript'>, Program>
       )
       const path = `${folder}:${javaLibraries()}`
       const sources = ['-sourcepath', `${sdks}/java/src`, 'Rows.java', join(here, 'Client.java')]
-      await runIn(folder, ['javac', '-cp', path, '-d', '.', ...sources])
+      await runIn(folder, [
+        'javac',
+        '-J-XX:TieredStopAtLevel=1',
+        '-cp',
+        path,
+        '-d',
+        '.',
+        ...sources,
+      ])
       return ['java', '-XX:TieredStopAtLevel=1', '-cp', path, 'Client']
     },
   },
