@@ -89,7 +89,8 @@ class Values(unittest.TestCase):
     def test_the_agent_passes_a_value_on_without_building_it(self) -> None:
         # As objects of JavaScript, it would take 170 MB.
         value: list[Any] = [{}] * 3_000_000
-        with mock.patch.dict(os.environ, NODE_OPTIONS="--max-old-space-size=128"), Agent() as agent:
+        command = os.environ["MYELIN_COMMAND"].replace(" ", " --max-old-space-size=128 ", 1)
+        with mock.patch.dict(os.environ, MYELIN_COMMAND=command), Agent() as agent:
             agent.jobs.work("echo", lambda job: job.input)
             self.assertEqual(len(agent.jobs.submit("echo", value).result(timeout=100)), len(value))
 
