@@ -53,7 +53,7 @@ class Values(unittest.TestCase):
 
         one, two = np.ones((2, 3), "f2"), np.arange(4)
         message = received(
-            {"step": 7, "x": one, "layers": [None, Layer(two)], "layers.1.bias": one, 3: (two,)}
+            {"step": 7, "x": one, "layers": [None, Layer(two)], "layers.1.bias": one, "3": [two]}
         )
         value = message.value
         self.assertEqual((value["step"], value["layers"][0]), (7, None))
