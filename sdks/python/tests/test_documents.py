@@ -17,7 +17,7 @@ from myelin.sync import Agent as SyncAgent
 
 HAS_PYCRDT = importlib.util.find_spec("pycrdt") is not None
 if HAS_PYCRDT:
-    from pycrdt import Array, Doc, Text
+    from pycrdt import Array, Doc, Text, UndoManager
 
     from myelin._merged_updates import MergedUpdates
     from myelin.documents import open_document
@@ -111,6 +111,55 @@ class Documents(unittest.IsolatedAsyncioTestCase):
             self.assertTrue(await document.wait(PATIENCE))
             await document.refresh()
             self.assertEqual(sorted(document.doc.get("steps", type=Array)), ["build", "test"])
+
+    async def test_undo_takes_back_only_own_edits(self):
+        own, other = await self.open(), await self.open()
+        undoing = UndoManager(scopes=[text_of(own)])
+        await write(own, "mine. ")
+        await other.refresh()
+        await write(other, "theirs.")
+        await own.refresh()
+        undoing.undo()
+        await own.save()
+        self.assertEqual(await stored_text(self.vault), "theirs.")
+
+    async def test_an_update_that_arrives_in_an_open_transaction_is_no_part_of_it(self):
+        own, other = await self.open(), await self.open()
+        undoing = UndoManager(scopes=[text_of(own)])
+        async with own.doc.transaction():
+            text_of(own).insert(0, "mine.")
+            await write(other, "theirs.")
+            with self.assertRaisesRegex(RuntimeError, "a transaction of the document is open"):
+                await own.refresh()
+        self.assertTrue(await own.wait(PATIENCE))
+        undoing.undo()
+        self.assertEqual(str(text_of(own)), "theirs.")
+
+    async def test_relayed_edits_that_wait_for_text_of_the_vault_are_stored(self):
+        editor, updates = Doc(), []
+        text = editor.get("text", type=Text)
+        subscription = editor.observe(lambda event: updates.append(event.update))
+        text.insert(0, "first")
+        text.insert(5, " second")
+        del text[0:2]
+        editor.unobserve(subscription)
+
+        def relay_blocking():
+            with open_document(self.owner.vault.open(self.vault.id), "blocking") as server:
+                for update in updates[1:]:
+                    server.doc.apply_update(update)
+
+        await asyncio.to_thread(relay_blocking)
+        server = await self.open()
+        for update in updates[1:]:
+            server.doc.apply_update(update)
+        for name in ("plan", "blocking"):
+            await self.vault.set(f"{name}/yjs-{'1' * 32}-0-1", updates[0])
+        await server.refresh()
+        self.assertEqual(str(text_of(server)), "rst second")
+        await server.save()
+        for name in ("plan", "blocking"):
+            self.assertEqual(await stored_text(self.vault, name), "rst second")
 
     async def test_wait_ignores_own_edits(self):
         plan = await self.open()

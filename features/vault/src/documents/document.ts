@@ -9,6 +9,7 @@ import type * as Yjs from 'yjs'
 import { checkOptions, VaultError } from '../errors.ts'
 import { applies, decodes, mergeUpdates } from './merged-updates.ts'
 import { importYjs } from './optional-packages.ts'
+import { watchProgramEdits } from './program-edits.ts'
 import { type DocumentVault, type StoredUpdate, StoredUpdates } from './stored-updates.ts'
 
 /** A snapshot is due after so many updates, or after one for each KiB of a larger document. */
@@ -74,10 +75,7 @@ class OpenDocument implements VaultDocument {
   readonly #stored: StoredUpdates
   readonly #ending = new AbortController()
   readonly #unsaved: Uint8Array[] = []
-  /** Yjs removes redundant formatting by itself, also at a reader. That waits for a real edit. */
-  readonly #cleanups: Uint8Array[] = []
-  #isApplying = false
-  #isCleanup = false
+  #watching: Disposable | undefined
   /** The ends of two queues. Writes do not wait for snapshots, which wait for transactions. */
   #writing: Promise<unknown> = Promise.resolve()
   #snapshotting: Promise<unknown> = Promise.resolve()
@@ -109,11 +107,8 @@ class OpenDocument implements VaultDocument {
       throw error
     }
     this.#planSnapshot(0)
-    // By the event `update`, Yjs has forgotten what was deleted.
-    this.doc.on('afterTransaction', (transaction) => {
-      this.#isCleanup = this.#isApplying && deletesOnlyFormatting(this.#parts.Y, transaction)
-    })
-    this.doc.on('update', this.#edited)
+    const { Y } = this.#parts
+    this.#watching = watchProgramEdits({ Y, doc: this.doc, origin: this, edited: this.#edited })
     return this
   }
 
@@ -141,7 +136,7 @@ class OpenDocument implements VaultDocument {
 
   async close(): Promise<void> {
     if (this.#closing !== undefined) return await this.#closing.catch(() => {})
-    this.doc.off('update', this.#edited)
+    this.#watching?.[Symbol.dispose]()
     this.#closing = this.#save().finally(async () => {
       await this.#snapshotting
       this.#ending.abort()
@@ -153,11 +148,8 @@ class OpenDocument implements VaultDocument {
     await this.close()
   }
 
-  readonly #edited = (update: Uint8Array, origin: unknown): void => {
-    if (origin === this) return
-    this.#cleanups.push(update)
-    if (this.#isCleanup) return
-    for (const edit of this.#cleanups.splice(0)) this.#unsaved.push(edit)
+  readonly #edited = (update: Uint8Array): void => {
+    this.#unsaved.push(update)
     if (this.#isWriteQueued) return
     this.#isWriteQueued = true
     this.#queueWrite().catch((error) => {
@@ -250,14 +242,11 @@ class OpenDocument implements VaultDocument {
         this.#report(new VaultError('VAULT_UNREADABLE', message))
       }
     }
-    this.#isApplying = true
     try {
       Y.transact(this.doc, applyAll, this, false)
     } catch (error) {
       // An observer of the program has thrown it.
       this.#report(error)
-    } finally {
-      this.#isApplying = false
     }
   }
 
@@ -266,15 +255,4 @@ class OpenDocument implements VaultDocument {
     const message = `the document "${this.#parts.name}" is closed; open it again`
     throw new VaultError('VAULT_STORE', message, { kind: 'usage' })
   }
-}
-
-function deletesOnlyFormatting(Y: typeof Yjs, transaction: Yjs.Transaction): boolean {
-  const { local, beforeState, afterState, deleteSet } = transaction
-  if (!local || [...afterState].some(([client, clock]) => clock !== beforeState.get(client)))
-    return false
-  let isFormatting = true
-  Y.iterateDeletedStructs(transaction, deleteSet, (struct) => {
-    isFormatting &&= struct instanceof Y.Item && struct.content instanceof Y.ContentFormat
-  })
-  return isFormatting
 }

@@ -266,3 +266,57 @@ test('a reader writes nothing when Yjs removes the formatting that two members h
   assert.deepEqual(read.doc.getText('text').toDelta(), delta)
   await read.save()
 })
+
+const relayedEdits = {
+  insertion: [(text: Y.Text) => text.insert(5, ' second'), 'first second'],
+  deletion: [(text: Y.Text) => text.delete(0, 2), 'rst'],
+} as const
+
+for (const [kind, [edit, expected]] of Object.entries(relayedEdits))
+  for (const isClosedEarly of [false, true])
+    test(`a relayed ${kind} that waits for text of the vault is stored ${isClosedEarly ? 'before' : 'when'} that arrives`, async () => {
+      const { alice, bob, sync } = await editors()
+      await using server = await openDocument(alice, 'plan')
+      await using member = await openDocument(bob, 'plan')
+      const editor = new Y.Doc()
+      await write(member, 'first')
+      Y.applyUpdate(editor, Y.encodeStateAsUpdate(member.doc))
+      editor.on('update', (update) => Y.applyUpdate(server.doc, update, 'socket'))
+      edit(editor.getText('text'))
+      if (isClosedEarly) await server.close()
+      sync()
+      if (!isClosedEarly) {
+        await server.refresh()
+        assert.equal(textOf(server), expected)
+        await server.save()
+      }
+      assert.equal(await storedText(alice), expected)
+    })
+
+test('formatting that an observer removes from arriving text is stored', async () => {
+  const { alice } = await editors()
+  await using plain = await openDocument(alice, 'plan')
+  await using other = await openDocument(alice, 'plan')
+  const text = plain.doc.getText('text')
+  text.observe(({ transaction }) => transaction.local || text.format(0, 4, { bold: null }))
+  other.doc.getText('text').insert(0, 'bold', { bold: true })
+  await other.save()
+  await plain.refresh()
+  await plain.save()
+  await using stored = await openDocument(alice, 'plan')
+  assert.deepEqual(stored.doc.getText('text').toDelta(), [{ insert: 'bold' }])
+})
+
+test('undo takes back only own edits', async () => {
+  const { alice } = await editors()
+  await using own = await openDocument(alice, 'plan')
+  await using other = await openDocument(alice, 'plan')
+  const undoing = new Y.UndoManager(own.doc.getText('text'))
+  await write(own, 'mine. ')
+  await other.refresh()
+  await write(other, 'theirs.')
+  await own.refresh()
+  undoing.undo()
+  await own.save()
+  assert.equal(await storedText(alice), 'theirs.')
+})

@@ -17,43 +17,66 @@ except ImportError as error:
     ) from error
 
 
-class MergedUpdates:
-    """A pycrdt document, with the updates that wait for earlier ones. Use it in one thread."""
+# An UndoManager takes back the transactions that have no origin.
+_ORIGIN = "myelin"
+
+
+class PatientDoc(Doc):  # type: ignore[misc]
+    """A document that keeps the updates that wait for earlier ones, also those that a program applies."""
 
     def __init__(self) -> None:
-        self.doc = Doc()
+        super().__init__()
+        self.waiting_updates: list[bytes] = []
+        self.on_waiting: Callable[[bytes], None] | None = None
+        """Gets each update of ``apply_update`` that has to wait, for which no observer is called."""
+
+    def apply_update(self, update: bytes) -> None:
+        with self.transaction():
+            self.apply_updates(update)
+            if self.waiting_updates and self.on_waiting is not None and self._rest_of(update):
+                self.on_waiting(update)
+
+    def apply_updates(self, *updates: bytes) -> None:
+        merged = merge([*self.waiting_updates, *updates])
+        super().apply_update(merged)
+        self.waiting_updates = self._rest_of(merged)
+
+    def _rest_of(self, update: bytes) -> list[bytes]:
+        state = self.get_state()
+        rest = get_update(update, state)
+        return [] if _is_applied(rest, _clocks(state)) else [rest]
+
+
+class MergedUpdates:
+    """A pycrdt document that gets the updates of a vault. Use it in one thread."""
+
+    def __init__(self) -> None:
+        self.doc = PatientDoc()
         self.is_applying = False
-        self._waiting: list[bytes] = []
 
     def apply(self, updates: Sequence[bytes]) -> list[bytes]:
-        """Returns the invalid updates, which it skips. Raises what observers of the document raise."""
+        """Returns the invalid updates, which it skips. Raises what observers of the document raise.
+        No transaction may be open."""
         invalid = [update for update in updates if not _succeeds(get_state, update)]
         valid = [update for update in updates if update not in invalid]
         self.is_applying = True
         try:
             # Observers run at the end of the transaction.
-            with self.doc.transaction():
-                if valid and not _succeeds(self._apply, *valid):
-                    invalid += [update for update in valid if not _succeeds(self._apply, update)]
+            with self.doc.transaction(origin=_ORIGIN):
+                if valid and not _succeeds(self.doc.apply_updates, *valid):
+                    invalid += [update for update in valid if not _succeeds(self.doc.apply_updates, update)]
         finally:
             self.is_applying = False
         return invalid
 
     def encode(self) -> bytes:
         """One update with all that was applied, but for deleted content."""
-        return merge([self.doc.get_update(), *self._waiting])
+        return merge([self.doc.get_update(), *self.doc.waiting_updates])
 
     def covers(self, other: Doc) -> bool:
         """Whether this document has every insertion of the other one."""
         own = _clocks(self.doc.get_state())
         return all(clock <= own.get(client, 0) for client, clock in _clocks(other.get_state()).items())
-
-    def _apply(self, *updates: bytes) -> None:
-        merged = merge([*self._waiting, *updates])
-        self.doc.apply_update(merged)
-        state = self.doc.get_state()
-        rest = get_update(merged, state)
-        self._waiting = [] if _is_applied(rest, _clocks(state)) else [rest]
 
 
 def merge(updates: Sequence[bytes]) -> bytes:

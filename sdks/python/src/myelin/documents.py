@@ -36,6 +36,8 @@ log = logging.getLogger("myelin")
 # A snapshot is due after so many updates, or after one for each KiB of a larger document.
 _SNAPSHOT_UPDATES_MIN = 256
 _SNAPSHOT_BYTES_PER_UPDATE = 1024
+# pycrdt has no event for the end of a transaction, so arrivals look for it this often, in seconds.
+_TRANSACTION_POLL = 0.01
 
 
 @overload
@@ -79,6 +81,9 @@ class Document:
         self.doc: Doc = self._merged.doc
         """Your edits of it are stored in the background, and those of others appear as they arrive."""
         self._subscription = self.doc.observe(self._edited)
+        self._merged.doc.on_waiting = self._queue
+        # Updates that arrive within a transaction of the program would count as its edits.
+        self._held: list[StoredUpdate] = []
         # Yjs hides an edit that builds on a missing one, so none is stored without the earlier ones.
         self._unsaved: list[bytes] = []
         # Writes do not wait for snapshots, which wait for transactions.
@@ -108,6 +113,9 @@ class Document:
             self._changes = changes
             self._following = _start(self._follow(changes))
         await self._stored.read()
+        if self._held:
+            _require_committed(self.doc)
+            self._apply_held()
 
     async def wait(self, timeout: float | None = None) -> bool:
         """Waits until updates of others have arrived since the opening or the last ``wait``. Returns
@@ -159,6 +167,7 @@ class Document:
 
     def _disconnect(self) -> None:
         self._is_closed = True
+        self._merged.doc.on_waiting = None
         self.doc.unobserve(self._subscription)
         # pycrdt lets only this thread free it.
         del self._subscription
@@ -178,8 +187,18 @@ class Document:
             self._woken.set()
 
     def _apply(self, updates: list[StoredUpdate]) -> None:
-        if self._is_closed:
+        is_first = not self._held
+        self._held += updates
+        if is_first:
+            self._apply_held()
+
+    def _apply_held(self) -> None:
+        if self._is_closed or not self._held:
             return
+        if _is_in_transaction(self.doc):
+            asyncio.get_running_loop().call_later(_TRANSACTION_POLL, self._apply_held)
+            return
+        updates, self._held = self._held, []
         data = [update.data for update in updates]
         invalid = _apply_logged(self._merged, data)
         for update in updates:
@@ -311,6 +330,7 @@ class SyncDocument:
         """Your edits of it are stored in the background."""
         self._receive()
         self._subscription = self.doc.observe(self._edited)
+        self._merged.doc.on_waiting = self._queue
 
     def save(self) -> None:
         """Returns when all your edits so far are on the disk of the agent. If it raises, they stay in
@@ -363,10 +383,13 @@ class SyncDocument:
 
     def _edited(self, event: TransactionEvent) -> None:
         if not self._merged.is_applying:
-            self._outgoing.append(event.update)
-            # The next call raises it.
-            with contextlib.suppress(AgentGone):
-                self._bridge.submit(self._send())
+            self._queue(event.update)
+
+    def _queue(self, update: bytes) -> None:
+        self._outgoing.append(update)
+        # The next call raises it.
+        with contextlib.suppress(AgentGone):
+            self._bridge.submit(self._send())
 
     async def _send(self) -> None:
         while self._outgoing:
@@ -379,6 +402,7 @@ class SyncDocument:
 
     def _disconnect(self) -> None:
         if self._subscription is not None:
+            self._merged.doc.on_waiting = None
             self.doc.unobserve(self._subscription)
             self._subscription = None
 
@@ -391,9 +415,13 @@ def _apply_logged(merged: MergedUpdates, updates: list[bytes]) -> list[bytes]:
         return []
 
 
-def _require_committed(doc: Doc) -> None:
+def _is_in_transaction(doc: Doc) -> bool:
     # While a transaction is open, pycrdt returns that one, and has not reported its edits.
-    if doc.transaction() is doc.transaction():
+    return doc.transaction() is doc.transaction()
+
+
+def _require_committed(doc: Doc) -> None:
+    if _is_in_transaction(doc):
         raise RuntimeError("a transaction of the document is open; call this after its with block")
 
 
