@@ -5,23 +5,13 @@
 // parsed value, so the result of a transform or a default is never parsed again.
 
 import { custom } from './check.ts'
-import { describeIssues, type SchemaIssue } from './contract-issues.ts'
+import { describeIssues } from './contract-issues.ts'
 import { BaseError } from './errors.ts'
 import { is, optionCheck } from './options.ts'
 import { err, ok, type Result } from './result.ts'
+import { type SchemaResult, type StandardSchema, validate } from './schema-validation.ts'
 
-/** A schema of Zod, Valibot, ArkType or another library that implements Standard Schema 1. */
-export interface StandardSchema<Given = unknown, Parsed = Given> {
-  readonly '~standard': {
-    readonly version: 1
-    readonly validate: (value: unknown) => SchemaResult<Parsed> | Promise<SchemaResult<Parsed>>
-    readonly types?: { readonly input: Given; readonly output: Parsed } | undefined
-  }
-}
-
-type SchemaResult<Parsed> =
-  | { readonly value: Parsed; readonly issues?: undefined }
-  | { readonly issues: readonly SchemaIssue[] }
+export type { StandardSchema }
 
 /** The name of a message type or a queue, with the schemas of its input and its output. */
 export interface Contract<
@@ -99,12 +89,12 @@ export function parseSide(
 ): Parsed | Promise<Parsed> {
   const { name, [side]: schema } = of
   if (schema === undefined) return ok(value)
-  const settle = (result: SchemaResult<unknown>): Parsed =>
+  const settle = (result: SchemaResult): Parsed =>
     result.issues
       ? err(
           `the ${noun} of "${name}" does not fit its contract: ${describeIssues(result.issues, value)}`,
         )
       : ok(result.value)
-  const result = schema['~standard'].validate(value)
+  const result = validate(schema, value)
   return 'then' in result ? Promise.resolve(result).then(settle) : settle(result)
 }
