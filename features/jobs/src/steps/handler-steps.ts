@@ -4,6 +4,7 @@
 // before the next. When only open calls are left, the job goes to sleep. Their promises then settle only
 // if the run stays in memory until it wakes, so a sleep runs no `catch` or `finally` of the handler.
 
+import { AsyncResource } from 'node:async_hooks'
 import type { Clock, Tracer } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { cancelledJob, hasCode, type JobError, jobError, lostLease } from '../errors.ts'
@@ -22,6 +23,8 @@ interface Call extends PromiseWithResolvers<unknown> {
   readonly name: string
   /** The span in which the handler has called it. */
   readonly trace: string | undefined
+  /** The asynchronous context of that call. A retry or a wake-up would otherwise bring its own. */
+  readonly scope: AsyncResource
   parse?: ((value: unknown) => Promise<unknown>) | undefined
   step?: Pick<ExecutionParts, 'work' | 'options'>
   isChild?: boolean | undefined
@@ -201,7 +204,8 @@ export class HandlerSteps {
 
   #newCall(name: string): Call {
     const trace = this.#parts.tracer.active()
-    const call = { name, trace, ...ObservedPromise.withResolvers<unknown>() } as Call
+    const scope = new AsyncResource('myelin.step')
+    const call = { name, trace, scope, ...ObservedPromise.withResolvers<unknown>() } as Call
     this.#unsettled.add(call)
     if (this.#stopped !== undefined) this.stop()
     return call
@@ -217,7 +221,7 @@ export class HandlerSteps {
       if (step !== undefined && this.#running.has(step))
         throw jobError('JOB_INPUT', 'a step cannot contain another step or a wait')
       if (this.#stopped || this.#draining) return
-      if (this.isRetrying) return void this.#deferred.push(begin)
+      if (this.isRetrying) return void this.#deferred.push(() => call.scope.runInAsyncScope(begin))
       this.#take(call, await decide(call))
     }
     const begin = (): void => this.hold(ask().catch(this.#fail))
@@ -228,7 +232,8 @@ export class HandlerSteps {
   #take(call: Call, decision: Decision): void {
     call.wasOpen ||= decision === 'open'
     if (decision === 'open') this.#open.set(call.name, call)
-    else if (decision === 'run') this.#stopped ?? void this.#run(call).catch(this.#fail)
+    else if (decision === 'run')
+      this.#stopped ?? void call.scope.runInAsyncScope(this.#run, this, call).catch(this.#fail)
     else {
       this.#ready.push({ call, outcome: decision })
       this.#isSorted = false
@@ -340,7 +345,9 @@ export class HandlerSteps {
     this.#unsettled.delete(call)
     this.#schedule()
     if (fault === undefined && call.parse)
-      return void this.hold(call.parse(value).then(call.resolve, call.reject))
+      return void this.hold(
+        call.scope.runInAsyncScope(call.parse, undefined, value).then(call.resolve, call.reject),
+      )
     if (fault === undefined)
       return void call.resolve(kind === 'receive' ? from && { value, from } : value)
     const copy = kind === 'step' ? causeFrom(value) : undefined

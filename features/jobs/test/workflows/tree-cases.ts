@@ -1,6 +1,7 @@
 // What spans a whole tree of jobs: skipped time and the trace.
 
 import assert from 'node:assert/strict'
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { pathsOf, registerSdk } from '@myelin/fixtures/traces'
 import { eventually } from '@myelin/testkit'
 import { asleep, type Cases, range } from './cases.ts'
@@ -73,5 +74,32 @@ export const treeCases: Cases = {
     const paths = () => pathsOf(sdk.spans()).map((path) => path.replace(/( > \w+ \w+)\1/g, '$1'))
     await eventually(() => leaves.every((leaf) => paths().includes(leaf)), { what: `${paths()}` })
     assert.equal(new Set(sdk.spans().map(({ traceId }) => traceId)).size, 1)
+  },
+
+  'each attempt of a step has the context of its caller': async ({ jobs, hand }) => {
+    using sdk = registerSdk()
+    const tenant = new AsyncLocalStorage<string>()
+    const seen: string[] = []
+    hand.jobs.work('q', async (job) => {
+      await sdk.suppressed(() => job.step('private', () => sdk.span('prompt', () => {})))
+      const ask = (name: string) =>
+        job.step(
+          name,
+          ({ attempt }) => {
+            seen.push(`${name} ${attempt}: ${sdk.user()} ${tenant.getStore()}`)
+            if (attempt === 1) throw new Error('the model is busy')
+          },
+          { backoffMs: 1 },
+        )
+      await Promise.all(
+        ['a', 'b'].map((name) => tenant.run(name, () => sdk.asUser(name, () => ask(name)))),
+      )
+    })
+    await (await jobs.submit('q')).result()
+    assert.deepEqual(seen.sort(), ['a 1: a a', 'a 2: a a', 'b 1: b b', 'b 2: b b'])
+    assert.deepEqual(
+      sdk.spans().filter(({ name }) => /private|prompt/.test(name)),
+      [],
+    )
   },
 }

@@ -31,18 +31,15 @@ export function tracerOf(own: TracerProvider | undefined): Tracer {
       const provider = own ?? registered()?.trace
       return provider === undefined ? noTracer.begin(name, options) : begin(provider, name, options)
     },
-    active: () => {
-      const span = registered()?.context?.active().getValue(spanKey) as Span | undefined
-      return encodeTraceparent(span?.spanContext())
-    },
+    active: () => traceOf(registered()?.context?.active()),
     run: (trace, work) => (registered() === undefined ? work() : runIn(contextOf(trace), work)),
   }
 }
 
 function begin(provider: TracerProvider, name: string, options: TraceSpanOptions): TraceSpan {
   const { kind, parent, attributes = {} } = options
-  const takesActive = parent === undefined && kind !== 'consumer' && kind !== 'server'
-  const context = (takesActive && registered()?.context?.active()) || contextOf(parent)
+  const hasCaller = kind !== 'consumer' && kind !== 'server'
+  const context = contextOf(parent, hasCaller ? registered()?.context?.active() : undefined)
   const all = { ...operationFacts(name, attributes), ...attributes }
   const span = provider
     .getTracer('myelin')
@@ -67,9 +64,14 @@ function runIn<Value>(context: Context, work: () => Value): Value {
   return manager === undefined ? work() : manager.with(context, work)
 }
 
-function contextOf(trace: string | undefined): Context {
-  const remote = decodeTraceparent(trace)
-  return remote === undefined ? rootContext : rootContext.setValue(spanKey, remoteSpan(remote))
+/** It keeps the other values of `base`, such as baggage or the suppression of tracing. */
+function contextOf(trace: string | undefined, base: Context = rootContext): Context {
+  const remote = trace === traceOf(base) ? undefined : decodeTraceparent(trace)
+  return remote === undefined ? base : base.setValue(spanKey, remoteSpan(remote))
+}
+
+function traceOf(context: Context | undefined): string | undefined {
+  return encodeTraceparent((context?.getValue(spanKey) as Span | undefined)?.spanContext())
 }
 
 /** The conventions for messaging ask for the operation, with which they let a span's name begin. */
