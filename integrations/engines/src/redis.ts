@@ -186,16 +186,26 @@ class RedisEngine implements MailEngine {
     }
   }
 
-  /** A parcel that was taken but not deleted comes again; its recipient recognises it. */
+  /**
+   * A parcel that was taken but not deleted comes again; its recipient recognises it. Redis cannot bound
+   * a read in bytes, so each is for one parcel, and travels while the last one is deleted.
+   */
   async #fetchSome(read: RedisReader, stream: string, take: Take): Promise<void> {
-    const bounds = ['COUNT', `${limits.engineFetchMax}`, 'BLOCK', `${limits.engineFetchMs}`]
-    const answer = await read<Streams | null>(['XREAD', ...bounds, 'STREAMS', stream, '0'])
-    // FLUSHALL ends no connection.
-    if (answer === null) await this.#readStore()
-    for (const [id, [, sealed]] of answer?.[0]?.[1] ?? []) {
+    const words = ['XREAD', 'COUNT', '1', 'BLOCK', `${limits.engineFetchMs}`, 'STREAMS', stream]
+    const readBehind = async (id: Buffer | string) =>
+      (await read<Streams | null>([...words, id]))?.[0]?.[1][0]
+    for (let entry = await readBehind('0'); entry !== undefined; ) {
+      const [id, [, sealed]] = entry
       if ((await take(new Uint8Array(sealed))) === 'later') throw new Error('there is no room')
-      await this.#link.sendUnchecked(['XDEL', stream, id])
+      const deleting = this.#link.sendUnchecked(['XDEL', stream, id])
+      // A close aborts the read, and has to wait for the deletion.
+      const [next] = await Promise.allSettled([readBehind(id), deleting])
+      await deleting
+      if (next.status === 'rejected') throw next.reason
+      entry = next.value
     }
+    // FLUSHALL ends no connection.
+    await this.#readStore()
   }
 
   #disconnected({ message }: EngineError): void {

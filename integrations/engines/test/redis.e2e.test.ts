@@ -66,6 +66,19 @@ test('a Redis whose memory is full says so, and loses nothing for it', { skip },
   await promise
 })
 
+test('a recipient without room downloads only one parcel', { skip }, async () => {
+  await using server = await redisServer()
+  await using engine = await engineAt(server)
+  const agent = newAgent()
+  for (const id of 'abcd') await engine.keep(agent, id, new Uint8Array(1_000_000))
+  const { promise, resolve } = Promise.withResolvers<string>()
+  await using _fetching = engine.fetch(agent, async () => {
+    resolve(String(execFileSync('redis-cli', ['-u', server.url, 'INFO', 'stats'])))
+    return 'later'
+  })
+  assert.ok(Number(/total_net_output_bytes:(\d+)/.exec(await promise)?.[1]) < 2_000_000)
+})
+
 test('a Redis that comes back without its guarantees gets no mail until it has them', {
   skip,
 }, async () => {
