@@ -33,6 +33,10 @@ export const pageEntriesMax = 1024
 export const pageBytesMax = 256 * kib
 /** Publications that one read of NATS or Redis fetches. */
 export const brokerPageMax = 256
+/** Publications that one script deletes in Redis, which serves no other client meanwhile. */
+export const trimEntriesMax = 1000
+/** Bytes of publications at which such a script ends. */
+export const trimBytesMax = 4 * mib
 /** How long a reader's question waits for a publication, in ms. */
 export const pollMs = 20_000
 /** While a reader has so many unfinished publications, it fetches no more. */

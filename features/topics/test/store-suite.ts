@@ -75,6 +75,16 @@ export function storeSuite(url?: string, skip: string | false = false): void {
     assert.deepEqual(read, numbers)
   })
 
+  test('large and small publications in flight keep their order', options, async (t) => {
+    const { ann, bob } = await topicScene(t, url)
+    await ann.topics.retain('drafts')
+    const drafts = Array.from({ length: 40 }, (_, at) => `${at} `.padEnd(at % 2 ? 40_000 : 0))
+    await publish(ann, 'drafts', ...drafts)
+    const taken = await take(await bob.topics.inbox('drafts', { from: ann.id }), drafts.length)
+    const numbers = payloadsOf(taken).map(Number)
+    assert.deepEqual(numbers, [...drafts.keys()])
+  })
+
   test('what the size has dropped is a gap with its exact count', options, async (t) => {
     const { ann, bob } = await topicScene(t, url)
     await ann.topics.retain('news', { bytesMax: 4096 })

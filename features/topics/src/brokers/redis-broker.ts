@@ -2,83 +2,19 @@
 // limits. The id of an entry is its cursor and its time.
 
 import type { RedisLink } from '@myelin/engines/brokers'
-import { brokerPageMax, pageBytesMax } from '../limits.ts'
 import { type Contents, type Limits, locate, type Position, type Start } from '../log.ts'
 import type { Broker, ReadStream, SealedPage } from './broker.ts'
+import {
+  appendScript,
+  contentsScript,
+  deleteScript,
+  readScript,
+  retainScript,
+  trimming,
+} from './redis-scripts.ts'
 
 /** Redis gives up a connection that blocks for longer than its answers may take. */
 const blockMs = 5000
-
-/** Every script begins with this. ARGV[1] is the key of the stream. */
-const prelude = `
-local stream, meta = ARGV[1], ARGV[1] .. ':meta'
-local time = redis.call('TIME')
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local function whole(number) return string.format('%.0f', number) end
-local function create(bytesMax, keepMs)
-  redis.call('HSET', meta, 'bytesMax', bytesMax, 'keepMs', keepMs)
-  if redis.call('HSETNX', meta, 'created', whole(now)) == 1 then
-    redis.call('DEL', stream)
-    redis.call('HSET', meta, 'last', 0, 'lastMs', whole(now), 'bytes', 0)
-  end
-end
-local function trim()
-  local known = redis.call('HMGET', meta, 'bytes', 'bytesMax', 'keepMs')
-  local bytes = tonumber(known[1])
-  while true do
-    local oldest = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1]
-    if not oldest then break end
-    local isOld = tonumber(string.match(oldest[1], '%-(%d+)')) <= now - known[3]
-    if not isOld and bytes <= tonumber(known[2]) then break end
-    redis.call('XDEL', stream, oldest[1])
-    bytes = redis.call('HINCRBY', meta, 'bytes', -#oldest[2][2])
-  end
-end`
-
-const retainScript = `${prelude}
-create(ARGV[2], ARGV[3])
-redis.call('PEXPIRE', stream, ARGV[3])
-trim()
-return 1`
-
-const deleteScript = `return redis.call('DEL', ARGV[1], ARGV[1] .. ':meta')`
-
-const appendScript = `${prelude}
-if redis.call('EXISTS', meta) == 0 then create(ARGV[2], ARGV[3]) end
-if redis.call('EXISTS', stream) == 0 then redis.call('HSET', meta, 'bytes', 0) end
-local known = redis.call('HMGET', meta, 'last', 'lastMs', 'keepMs')
-local cursor, timeMs = known[1] + 1, whole(math.max(now, tonumber(known[2])))
-redis.call('XADD', stream, whole(cursor) .. '-' .. timeMs, 'sealed', ARGV[4])
-redis.call('HSET', meta, 'last', whole(cursor), 'lastMs', timeMs)
-redis.call('HINCRBY', meta, 'bytes', #ARGV[4])
-redis.call('PEXPIRE', stream, known[3])
-trim()
-return cursor`
-
-/** ARGV[2] is a cursor, or `now`. Returns the extent, the id of that entry, and those behind it. */
-const readScript = `${prelude}
-local known = redis.call('HMGET', meta, 'created', 'last')
-if not known[1] then return false end
-trim()
-local after = ARGV[2] == 'now' and known[2] or ARGV[2]
-local oldest = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1]
-local anchor = redis.call('XRANGE', stream, after, after, 'COUNT', 1)[1]
-local entries, bytes, from = {}, 0, whole(after + 1)
-while #entries < ${brokerPageMax} and bytes < ${pageBytesMax} do
-  local entry = redis.call('XRANGE', stream, from, '+', 'COUNT', 1)[1]
-  if not entry then break end
-  entries[#entries + 1] = { entry[1], entry[2][2] }
-  bytes, from = bytes + #entry[2][2], '(' .. entry[1]
-end
-return { known[1], known[2], oldest and oldest[1] or '', anchor and anchor[1] or '', entries }`
-
-/** Returns the id of the oldest entry, the last cursor and the size. */
-const contentsScript = `${prelude}
-if redis.call('EXISTS', meta) == 0 then return false end
-trim()
-local known = redis.call('HMGET', meta, 'last', 'bytes')
-local oldest = redis.call('XRANGE', stream, '-', '+', 'COUNT', 1)[1]
-return { oldest and oldest[1] or '', known[1], oldest and known[2] or '0' }`
 
 type Read = [Buffer, Buffer, Buffer, Buffer, readonly [id: Buffer, sealed: Buffer][]] | null
 
@@ -86,6 +22,7 @@ export class RedisBroker implements Broker {
   readonly title: string
   readonly #link: RedisLink
   readonly #prefix: string
+  readonly #trims = new Map<string, Promise<void>>()
 
   constructor(link: RedisLink, space: string) {
     this.title = link.title
@@ -98,12 +35,19 @@ export class RedisBroker implements Broker {
   }
 
   async retain(stream: string, { bytesMax, keepMs }: Limits): Promise<void> {
-    await this.#run(retainScript, stream, `${bytesMax}`, `${keepMs}`)
+    await this.#run(retainScript, stream, [`${bytesMax}`, `${keepMs}`])
+    await this.#trim(stream)
   }
 
-  append(stream: string, { bytesMax, keepMs }: Limits, sealed: Uint8Array): Promise<number> {
+  async append(stream: string, { bytesMax, keepMs }: Limits, sealed: Uint8Array): Promise<number> {
     const bytes = Buffer.from(sealed.buffer, sealed.byteOffset, sealed.length)
-    return this.#run(appendScript, stream, `${bytesMax}`, `${keepMs}`, bytes)
+    const words = [this.#prefix + stream, `${bytesMax}`, `${keepMs}`, bytes]
+    const [cursor, isTrimmed] = await this.#link.confirmed(() =>
+      this.#link.evaluateInOrder<[number, number]>(appendScript, words),
+    )
+    // The publication is stored, and the next call would go on deleting.
+    if (!isTrimmed) await this.#trim(stream).catch(() => {})
+    return cursor
   }
 
   async contents(stream: string): Promise<Contents | undefined> {
@@ -145,7 +89,7 @@ export class RedisBroker implements Broker {
 
   async #page(stream: string, start: Start): Promise<SealedPage | undefined> {
     const asked = start === 'now' ? start : start === 'oldest' ? 0 : start.cursor
-    const read = await this.#run<Read>(readScript, stream, `${asked}`)
+    const read = await this.#run<Read>(readScript, stream, [`${asked}`])
     if (read === null) return undefined
     const [createdMs, last] = [Number(read[0]), Number(read[1])]
     const extent = { createdMs, first: positionOf(read[2])?.cursor ?? last + 1, last }
@@ -163,10 +107,29 @@ export class RedisBroker implements Broker {
     return { items, end, hasMore: end.cursor < last && items.length > 0 }
   }
 
+  /** Deletes all that is beyond the limits. Callers share the work, so that other clients get their turns. */
+  #trim(stream: string): Promise<void> {
+    const trim = async (): Promise<void> => {
+      while ((await this.#link.evaluate(contentsScript, [this.#prefix + stream])) === trimming);
+    }
+    const running = this.#trims.get(stream) ?? trim().finally(() => this.#trims.delete(stream))
+    this.#trims.set(stream, running)
+    return running
+  }
+
   /** Readers get only what the replicas have too. */
-  #run<Answer>(script: string, stream: string, ...words: (string | Buffer)[]): Promise<Answer> {
+  async #run<Answer>(
+    script: string,
+    stream: string,
+    words: readonly string[] = [],
+  ): Promise<Answer> {
     const all = [this.#prefix + stream, ...words]
-    return this.#link.confirmed(() => this.#link.evaluate<Answer>(script, all))
+    const way = script === readScript ? 'download' : 'send'
+    for (;;) {
+      const answer = await this.#link.confirmed(() => this.#link.evaluate<Answer>(script, all, way))
+      if (answer !== trimming) return answer
+      await this.#trim(stream)
+    }
   }
 }
 

@@ -129,18 +129,33 @@ export class RedisLink implements Disposable {
   }
 
   /** Runs a script with `words` as ARGV. Its text is sent only if the server lacks it. */
-  async evaluate<Answer>(script: string, words: Words): Promise<Answer> {
+  async evaluate<Answer>(
+    script: string,
+    words: Words,
+    way: 'send' | 'download' = 'send',
+  ): Promise<Answer> {
     const digest = this.#digests.get(script)
     if (digest === undefined)
       this.#digests.set(script, createHash('sha1').update(script).digest('hex'))
     // NOSCRIPT would make a large value travel twice.
     else if (words.every(({ length }) => length <= commandBytesMax))
       try {
-        return await this.send(['EVALSHA', digest, ...this.#scriptKeys, ...words])
+        return await this[way](['EVALSHA', digest, ...this.#scriptKeys, ...words])
       } catch (error) {
         if (!describeError(error).includes('NOSCRIPT')) throw error
       }
-    return await this.send(['EVAL', script, ...this.#scriptKeys, ...words])
+    return await this[way](['EVAL', script, ...this.#scriptKeys, ...words])
+  }
+
+  /**
+   * Runs scripts in the order of these calls, whatever their sizes. Redis keeps an order only within
+   * one connection. The text travels each time, since a later call would overtake a repeated one.
+   */
+  evaluateInOrder<Answer>(script: string, words: Words): Promise<Answer> {
+    return this.#use(async (session) => {
+      await session.requireDurable()
+      return await session.sendFor(uploading, ['EVAL', script, ...this.#scriptKeys, ...words])
+    })
   }
 
   /**
