@@ -6,7 +6,7 @@ export const engineRecordMs = 30 * 24 * 3_600_000
 export const engineRepeatMs = 600_000
 /** The most parcels that may wait for one recipient. */
 export const engineParcelsMax = 100_000
-/** The most parcels that a recipient fetches at once. */
+/** The most parcels that a recipient fetches at once from NATS. */
 export const engineFetchMax = 16
 /** How long one request for new parcels waits, in ms. */
 export const engineFetchMs = 5_000

@@ -64,6 +64,24 @@ test('a pull keeps the limits of its consumer, and a refusal names the limit', {
   )
 })
 
+test('pages of many consumers stay within what the server keeps for a client', {
+  skip,
+}, async () => {
+  // The server counts a write as pending until all of it is read, so it sees up to twice the bound.
+  await using server = await natsServer(undefined, 'max_pending: 36MB')
+  await using link = await linkTo(server.url)
+  await link.ensureStream({ name: 'S' })
+  for (let i = 0; i < 5; i += 1) await link.call({ subject: 'S', body: new Uint8Array(500_000) })
+  const names = Array.from({ length: 100 }, (_, i) => `C${i}`)
+  for (const name of names) {
+    const body = { stream_name: 'S', config: { durable_name: name, ack_policy: 'none' } }
+    await link.call({ subject: `$JS.API.CONSUMER.DURABLE.CREATE.S.${name}`, body })
+  }
+  const { signal } = new AbortController()
+  const pages = names.map((name) => link.pullPage(`$JS.API.CONSUMER.MSG.NEXT.S.${name}`, 9, signal))
+  assert.deepEqual(new Set((await Promise.all(pages)).map((page) => page?.length)), new Set([2]))
+})
+
 test('a refused subscription is named, and made when there is room', { skip }, async () => {
   await using server = await natsServer(undefined, 'max_subscriptions: 100')
   await using link = await linkTo(server.url)

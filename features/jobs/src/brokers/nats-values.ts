@@ -9,6 +9,8 @@ const chunksHeader = 'Myelin-Chunks'
 const untilHeader = 'Myelin-Until'
 /** The oldest chunks of documents that are looked at for each new one. */
 const prunedMax = 8
+/** NATS answers in base 64. */
+const chunkAnswerBytesMax = Math.ceil((chunkBytesMax * 4) / 3)
 
 export class NatsValues {
   readonly #streams: NatsStreams
@@ -42,7 +44,10 @@ export class NatsValues {
       let [count, bytes] = [1, 0];
       chunks.length < Math.min(count, chunksMax) && bytes < 2 * valueBytesMax;
     ) {
-      const message = await this.#streams.last('VALUES', `value.${place}.${chunks.length}`)
+      const subject = `value.${place}.${chunks.length}`
+      const message = await this.#streams.link.downloads.run(chunkAnswerBytesMax, () =>
+        this.#streams.last('VALUES', subject),
+      )
       if (message === undefined) return undefined
       count = Number(message.header(chunksHeader))
       bytes += message.body.length

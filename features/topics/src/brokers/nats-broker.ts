@@ -2,7 +2,7 @@
 // `myelin.topics.SPACE.NAME`. A reader has a consumer without acknowledgements, which it replaces
 // whenever the numbers do not follow each other.
 
-import { emptyBytes } from '@myelin/base'
+import { describeError, emptyBytes } from '@myelin/base'
 import {
   consumerSubject,
   decodeMessage,
@@ -27,6 +27,9 @@ import {
   type Start,
 } from '../log.ts'
 import type { Broker, ReadStream, SealedEntry, SealedPage } from './broker.ts'
+
+/** The settings that the link names when NATS refuses a size. */
+const lacksStorage = /max_file|disk_max_stream_bytes|insufficient storage/
 
 interface StreamInfo {
   readonly created: string
@@ -66,12 +69,21 @@ export class NatsBroker implements Broker {
     const name = this.#nameOf(stream)
     const limits = { max_age: keepMs * nanosPerMs, duplicate_window: 100 * nanosPerMs }
     const terms = { name, subjects: [this.#subjectOf(stream)], discard: 'old', ...limits }
+    const isNew = (await this.#info(name)) === undefined
     const { config } = await this.#link.ensureStream(terms)
     if (config.storage !== 'file')
       throw topicError('TOPIC_STORE', `NATS would lose publications: give ${name} file storage`)
     if (config.max_bytes === bytesMax && config.max_age === limits.max_age) return
     const body = { ...config, ...limits, max_bytes: bytesMax }
-    await this.#link.call({ subject: streamSubject('UPDATE', name), body })
+    try {
+      await this.#link.call({ subject: streamSubject('UPDATE', name), body })
+    } catch (error) {
+      if (!lacksStorage.test(describeError(error))) throw error
+      // It would stay without a limit.
+      if (isNew && (await this.#info(name))?.state.last_seq === 0) await this.delete(stream)
+      const message = `NATS reserves the bytesMax of each topic, even while it is empty, and has no room for ${bytesMax} bytes; pass a lower bytesMax to topics.retain, or forget another topic (${describeError(error)})`
+      throw topicError('TOPIC_STORE', message)
+    }
   }
 
   async append(stream: string, limits: Limits, body: Uint8Array): Promise<number> {
@@ -152,11 +164,11 @@ export class NatsBroker implements Broker {
   /** A new consumer skips only what was deleted. An older one may have lost a delivery. */
   async #pull(name: string, pulling: Pulling, signal: AbortSignal): Promise<SealedPage> {
     const subject = consumerSubject('MSG.NEXT', name, pulling.consumer)
-    const pull = async (terms: { batch: number; no_wait?: true; expires?: number }) =>
-      (await this.#link.pull(subject, terms, signal)) ?? []
-    const waiting = await pull({ batch: brokerPageMax, no_wait: true })
-    const messages =
-      waiting.length > 0 ? waiting : await pull({ batch: 1, expires: pollMs * nanosPerMs })
+    const stored = await this.#link.pullPage(subject, brokerPageMax, signal)
+    const next = { batch: 1, expires: pollMs * nanosPerMs }
+    const messages = stored?.length
+      ? stored
+      : ((await this.#link.pull(subject, next, signal)) ?? [])
     const items: (SealedEntry | ReaderGap)[] = []
     let hasMore = false
     for (const { reply = '', data } of messages) {

@@ -9,6 +9,7 @@ import { answerMs } from '../key-values/limits.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
 import { refused, Trouble } from '../key-values/trouble.ts'
 import { type NatsClient, NatsDialer } from './dialer.ts'
+import { Downloads, pullBytesMax } from './downloads.ts'
 import {
   errorOfClient,
   faultOf,
@@ -53,6 +54,8 @@ const exhausted: readonly unknown[] = [404, 408]
 
 export class NatsLink implements AsyncDisposable {
   readonly title: string
+  /** For calls whose answers may be large. */
+  readonly downloads: Downloads = new Downloads()
   readonly #parts: NatsLinkParts
   readonly #server: NatsServer
   readonly #setup: StreamSetup
@@ -146,9 +149,12 @@ export class NatsLink implements AsyncDisposable {
         const next = all.length > 0 ? { batch, no_wait: true } : { ...terms, batch, expires }
         const { messages, status } = await requests.pull(subject, next, signal)
         all.push(...messages)
-        if (messages.length === batch) continue
+        if (messages.length === batch && terms.max_bytes === undefined) continue
         if (all.length > 0 || exhausted.includes(status?.code) || signal?.aborted) break
         const reason = status?.description ?? ''
+        // The next message alone is larger, or the consumer allows fewer bytes.
+        if (terms.max_bytes !== undefined && /MaxBytes/.test(reason))
+          return await this.pull(subject, { batch: 1, no_wait: true }, signal)
         const batchMax = Number(/MaxRequestBatch of ([1-9]\d*)/.exec(reason)?.[1])
         if (batchMax < batch) pullMax.batch = batchMax
         else if (/MaxRequestExpires/.test(reason) && nanosIn(reason) < expires)
@@ -161,6 +167,19 @@ export class NatsLink implements AsyncDisposable {
     } catch (error) {
       return this.#rethrow(error)
     }
+  }
+
+  /**
+   * The same for messages of any size, without waiting for new ones. It ends at `pullBytesMax`, so
+   * a short batch does not mean that the consumer is empty.
+   */
+  pullPage(
+    subject: string,
+    batch: number,
+    signal: AbortSignal,
+  ): Promise<readonly Msg[] | undefined> {
+    const terms = { batch, max_bytes: pullBytesMax, no_wait: true }
+    return this.downloads.run(pullBytesMax, () => this.pull(subject, terms, signal))
   }
 
   /** It may get lost. */

@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import * as limits from '../limits.ts'
 import type { Taking } from '../mail-engine.ts'
 import { consumerSubject, nanosPerMs } from './jetstream-api.ts'
-import type { NatsLink } from './link.ts'
+import type { NatsLink, NatsMessage } from './link.ts'
 import { mailStream } from './mail-streams.ts'
 
 /** The error codes of nats-server, from its file `server/errors.json`. */
@@ -60,14 +60,12 @@ export class MailConsumer {
   async fetch(take: (sealed: Uint8Array) => Promise<Taking>, signal: AbortSignal): Promise<void> {
     // A pull that waits would hold its first parcel back until the batch is full.
     const first = { batch: 1, expires: limits.engineFetchMs * nanosPerMs }
-    const more = { batch: limits.engineFetchMax, no_wait: true }
+    const subject = consumerSubject('MSG.NEXT', mailStream, this.#agent)
     for (let isBusy = false; !signal.aborted; ) {
       const pulledMs = this.#clock.monotonicMs()
-      const parcels = await this.#link.pull(
-        consumerSubject('MSG.NEXT', mailStream, this.#agent),
-        isBusy ? more : first,
-        signal,
-      )
+      const parcels: readonly NatsMessage[] | undefined = isBusy
+        ? await this.#link.pullPage(subject, limits.engineFetchMax, signal)
+        : await this.#link.pull(subject, first, signal)
       if (parcels === undefined) return
       isBusy = parcels.length > 0
       const answers: Promise<void>[] = []

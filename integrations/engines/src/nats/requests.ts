@@ -19,6 +19,7 @@ const idleHeartbeat = 100
 
 export interface PullTerms {
   readonly batch: number
+  readonly max_bytes?: number
   readonly no_wait?: boolean
   /** In nanoseconds. */
   readonly expires?: number
@@ -29,6 +30,9 @@ export interface Pulled {
   /** The status with which the server has ended the pull, if it has. */
   readonly status?: Msg['headers']
 }
+
+/** The client counts subject, reply, headers and body, as the server does. */
+type SizedMsg = Msg & { size(): number }
 
 interface Open {
   readonly subject: string
@@ -107,6 +111,7 @@ export class NatsRequests {
     return new Promise((resolve, reject) => {
       const inbox = this.#spares.pop() ?? this.#pullInbox()
       const messages: Msg[] = []
+      let bytesLeft = terms.max_bytes ?? Number.POSITIVE_INFINITY
       const end = (isOver: boolean, status?: Msg['headers']): void => {
         this.#open.delete(inbox.id)
         signal?.removeEventListener('abort', expire)
@@ -121,7 +126,11 @@ export class NatsRequests {
         silentMs: -(terms.expires ?? 0) / 1e6,
         resolve: (message) => {
           open.silentMs = Math.min(open.silentMs, 0)
-          if (message.reply && messages.push(message) === terms.batch) end(true)
+          if (message.reply) {
+            // The server sends no status for a pull whose bytes are used up exactly.
+            if (terms.max_bytes !== undefined) bytesLeft -= (message as SizedMsg).size()
+            if (messages.push(message) === terms.batch || bytesLeft === 0) end(true)
+          }
           // Newer servers also tell of the end of an earlier batch that was complete.
           if (message.reply || message.subject !== `${inbox.name}${inbox.id}`) return
           if (message.headers?.code !== idleHeartbeat) end(true, message.headers)
