@@ -97,7 +97,10 @@ export class AgentMesh implements AsyncDisposable {
       clock: choreClock(clock),
       random,
       options: { probeMs },
-      tell: (event) => this.#tell(event),
+      tell: (event) => {
+        this.#tell(event)
+        if (event.kind === 'failed') link.recall.add(event.member.agent)
+      },
       describe: () => this.#describe(),
     }
     const bounded =

@@ -1,7 +1,7 @@
 // Joins a membership to the agent's sessions and trust: it carries the messages, reports sessions
 // that begin and end, and keeps out the agents that this one no longer trusts.
 
-import { type Clock, type Logger, MyelinError, RecentMap } from '@myelin/base'
+import { type Clock, choreClock, type Logger, MyelinError, RecentMap } from '@myelin/base'
 import type { Received } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId, TrustChange } from '@myelin/identity'
@@ -12,6 +12,7 @@ import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { registerBytes } from './byte-types.ts'
 import { LossySender } from './lossy-sender.ts'
+import { MemberRecall } from './member-recall.ts'
 import { Silence } from './silence.ts'
 
 export type AnyMembership = Membership | BoundedMembership
@@ -40,6 +41,7 @@ const rememberedSeedsMax = 8
 
 export class MemberLink implements Disposable {
   readonly silence: Silence
+  readonly recall: MemberRecall
   readonly #parts: MemberLinkParts
   readonly #isBounded: boolean
   readonly #type: string
@@ -62,6 +64,19 @@ export class MemberLink implements Disposable {
     }
     const sending = { type: this.#type, priority: 'high', failed } as const
     this.#sender = new LossySender(agent.fabric, { ...sending, ...waiting })
+    this.recall = this.#open.use(
+      new MemberRecall({
+        clock: choreClock(clock),
+        probeMs: configuration.mesh.probeMs,
+        hasFailed: (id) => parts.membership().member(id)?.state === 'failed',
+        isConnected: (id) => agent.fabric.isConnected(id),
+        isRefused: (id) => !this.#mayExchange(id),
+        greet: (id, isFirst) => {
+          if (isFirst) this.silence.met(id)
+          parts.membership().greet(id)
+        },
+      }),
+    )
   }
 
   /** What a membership needs of sessions and trust. */
@@ -138,6 +153,13 @@ export class MemberLink implements Disposable {
     )
   }
 
+  #mayExchange(id: AgentId): boolean {
+    const { access, fabric } = this.#parts.agent
+    if (!fabric.isConnected(id)) return this.canCall(id)
+    const mayHear = fabric.audience.includes(id, { type: this.#type }) === true
+    return mayHear && access.judge.gateOf(id)?.maySend(this.#type) === true
+  }
+
   #watchPeers(): Disposable {
     const { agent, membership } = this.#parts
     return agent.fabric.watchPeers((event) => {
@@ -154,6 +176,7 @@ export class MemberLink implements Disposable {
 
   /** Every peer with a session may be a member too. One that is not ignores the message. */
   #connected(id: AgentId): void {
+    this.recall.add(id)
     if (!this.#mayBeTold(id)) return
     const membership = this.#parts.membership()
     // It has a session, so whatever kept it out has ended.
@@ -170,6 +193,7 @@ export class MemberLink implements Disposable {
       this.#evicted.take(id, () => true)
       this.#parts.membership().evict(id)
     } else if (this.#evicted.peek(id) !== undefined) this.#readmit(id)
+    else this.recall.add(id, { mayDial: true })
   }
 
   /** The other members have no news of it, so we ask the agent itself. */
