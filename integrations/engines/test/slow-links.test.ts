@@ -72,6 +72,7 @@ async function fetchedOver(crossingMs: number) {
       await sleep(clock, crossingMs)
       return [{ data: Uint8Array.of(1), reply: 'ack' }]
     },
+    pullPage: (): Promise<unknown> => link.pull(),
     tell: () => void acknowledge(),
     tellAndWait: () => {
       seen.waits += 1

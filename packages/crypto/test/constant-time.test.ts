@@ -59,6 +59,7 @@ test('challenges and proven keys are compared in constant time', () => {
 const publicComparisons: Readonly<Record<string, string>> = {
   'features/a2a/src/job-parts.ts': 'the parts of a job and its result, which the caller gets',
   'features/assistants/src/credentials.ts': 'public keys in signed statements',
+  'features/cluster/src/feature/value-bytes.ts': "two encodings of the caller's own value",
   'packages/authority/src/certificate-authority.ts': 'public keys',
   'packages/authority/src/client/enrol.ts': 'the digest of a root certificate, and public keys',
   'packages/authority/src/issuing/enrolment-tokens.ts': 'digests of public keys, and addresses',

@@ -107,7 +107,7 @@ test('JSON that is nested too deep is refused at both ends', async (t) => {
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`
   const deepest = JSON.parse(nested(jsonDepthMax))
   assert.deepEqual((await peer.request(host.id, 'json', deepest)).payload, deepest)
-  await assert.rejects(peer.send(host.id, 'json', [deepest]), /nested at most 256 deep/)
+  await assert.rejects(peer.send(host.id, 'json', [deepest]), /more than 256 levels/)
   peer.types.register({ name: 'json', encode: utf8Encode, decode: () => ok('') })
   await assert.rejects(peer.request(host.id, 'json', nested(200_000)), { code: 'FABRIC_PAYLOAD' })
   await answers()
