@@ -32,5 +32,5 @@ function* check(
   if (!parsed.ok) return parsed
   const value = arrived()
   const isWhole = typeof value !== 'object' || contains(parsed.value, value)
-  return ok(isWhole ? value : yield* declaredFields(arrived, parse))
+  return ok(isWhole ? value : yield* declaredFields(arrived, parse, parsed.value))
 }

@@ -9,6 +9,16 @@ const user = z.object({ name: z.string() })
 const ann = { name: 'ann' }
 const stored = { ...ann, hash: 'secret' }
 
+class Account {
+  readonly #fields: typeof stored
+  constructor(fields: typeof stored) {
+    this.#fields = fields
+  }
+  get hash() {
+    return this.#fields.hash
+  }
+}
+
 /** A schema, what is given, and what leaves. */
 const cases: Readonly<Record<string, readonly [StandardSchema, unknown, unknown]>> = {
   'an object': [user, stored, ann],
@@ -35,6 +45,34 @@ const cases: Readonly<Record<string, readonly [StandardSchema, unknown, unknown]
     z.union([z.object({ hash: z.string(), role: z.string() }), user]),
     stored,
     ann,
+  ],
+  'a union beside a random default': [
+    z.object({
+      id: z.number().default(Math.random),
+      who: z.union([z.object({ hash: z.string(), role: z.string() }), user]),
+    }),
+    { who: stored },
+    { who: ann },
+  ],
+  'a schema that copies all fields first': [
+    z.preprocess((one: { user: string }) => ({ ...one, name: one.user }), user),
+    { user: 'ann', hash: 'secret' },
+    { user: 'ann' },
+  ],
+  'a schema that only looks whether a field is there': [
+    z.preprocess((one: object) => ({ isDry: 'dry' in one }), z.object({ isDry: z.boolean() })),
+    { dry: 1, hash: 'secret' },
+    { dry: 1 },
+  ],
+  'a schema that clones or freezes': [
+    z.object({ a: z.any().transform((one) => structuredClone(one)), b: z.unknown().readonly() }),
+    { a: { ann }, b: { ann }, hash: 'secret' },
+    { a: { ann }, b: { ann } },
+  ],
+  'a class with a private field': [
+    z.custom<typeof stored>((one) => Object(one).name).transform((one) => new Account(one)),
+    stored,
+    stored,
   ],
   'a schema that changes its input': [
     z.preprocess(

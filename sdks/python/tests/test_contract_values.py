@@ -69,6 +69,16 @@ class ContractValues(unittest.TestCase):
         self.assertIsNone(caught.exception.__context__)
         return str(caught.exception)
 
+    def test_defaults_travel_if_they_tell_the_options_of_a_union_apart(self):
+        class Cat(BaseModel):
+            meow: int = 1
+
+        class Dog(BaseModel):
+            bark: int = 1
+
+        pets = myelin.contract("pets", input=Cat | Dog)
+        self.assertEqual(pets._parse("input", pets._dump("input", Dog())), Dog())
+
     def test_a_model_travels_as_its_json_with_aliases(self):
         sent = self.refund._dump("input", [Item(orderId=7, day=datetime.date(2027, 1, 5))])
         self.assertEqual(sent, [{"orderId": 7, "day": "2027-01-05"}])

@@ -7,6 +7,7 @@ parsed value. Pydantic is imported when the first contract with a type is made.
 from __future__ import annotations
 
 import json
+from itertools import chain
 from typing import Any, Generic, Literal, TypeVar, overload
 
 from ._contract_issues import describe_issues
@@ -59,7 +60,9 @@ class Contract(Generic[Input, Output]):
 
         refusals: list[_Misfit] = []
         # A caller may read an answer without a schema, so that keeps its defaults.
-        for form in forms(adapter, value, omits_defaults=side == "input"):
+        whole = forms(adapter, value, omits_defaults=False)
+        # The defaults may be all that tells the options of a union apart.
+        for form in chain(forms(adapter, value, omits_defaults=True), whole) if side == "input" else whole:
             try:
                 parsed = parse(form)
             except _Misfit as misfit:
