@@ -77,6 +77,11 @@ export function encodeValue(kind: ValueKind, value: unknown): Uint8Array {
   throw jobError('JOB_INPUT', `the ${kind} has ${bytes.length} bytes, and ${limit}; ${mend}`)
 }
 
+/** For the argument of a call that the journal has, which an earlier release may have taken with `undefined` items. */
+export function replayedValue(value: unknown): unknown {
+  return value === undefined ? value : new EncodedValue(encodeValue('result', value))
+}
+
 /** The value is the caller's own. Throws `JOB_PROTOCOL` for bytes that are none. */
 export function decodeValue(kind: ValueKind, bytes: Uint8Array): unknown {
   if (bytes.length === 0) return undefined

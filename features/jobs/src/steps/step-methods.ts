@@ -4,6 +4,7 @@ import type { JobSteps } from '../handler.ts'
 import { childTermsOf } from '../job-order.ts'
 import type { ChildOptions, ReceiveOptions, StepOptions } from '../options.ts'
 import { declaredBy, parsedBy, type Queue, queueParts, refusal } from '../queue-contracts.ts'
+import { replayedValue } from '../values.ts'
 import type { HandlerSteps } from './handler-steps.ts'
 
 /** `open` is called by each of them. */
@@ -21,7 +22,10 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
       return open().wait(
         name,
         async (replay, trace) => {
-          const terms = { ...childTermsOf(queue, input, options), trace }
+          const terms = {
+            ...childTermsOf(queue, replay.knows(name) ? replayedValue(input) : input, options),
+            trace,
+          }
           // A child that has started keeps its input.
           if (contract && !replay.knows(name))
             terms.input = await declaredBy(contract, ['input', terms.input])

@@ -8,7 +8,7 @@ import * as limits from '../limits.ts'
 import { checkOptions, type ReceiveOptions, receiveRules } from '../options.ts'
 import { signerKeyOf, taskDigest } from '../result-proof.ts'
 import { encodeField } from '../rpc/fields.ts'
-import { encodeValue } from '../values.ts'
+import { encodeValue, replayedValue } from '../values.ts'
 import { blankOutcome, childStartField, type StoredOutcome, timerField } from './entries.ts'
 import { Inbox, type Wanted } from './inbox.ts'
 import { noteEntry } from './notes.ts'
@@ -65,7 +65,9 @@ export class WaitCalls {
     const { index } = journal
     const { type = name, from, timeoutMs } = options
     const choices = options.choices && [...options.choices]
-    const question = encodeValue('question', options.question ?? undefined)
+    const given = options.question ?? undefined
+    const isKnown = index.outcomeOf(name) !== undefined || index.calls.has(name)
+    const question = encodeValue('question', isKnown ? replayedValue(given) : given)
     const wait: Receiving = {
       name,
       type,
