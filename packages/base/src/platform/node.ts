@@ -2,6 +2,7 @@
 // package.json chooses under the condition `browser`.
 
 import { randomFillSync } from 'node:crypto'
+import { markAsUntransferable } from 'node:worker_threads'
 
 export { isUtf8 } from 'node:buffer'
 
@@ -85,6 +86,7 @@ export function utf8EncodePooled(text: string): Uint8Array {
   }
   if (pool === undefined || pool.used + bytesMax > poolBytes) {
     const bytes = Buffer.alloc(poolBytes)
+    markAsUntransferable(bytes.buffer)
     pool = { bytes, memory: bytes.buffer, used: 0 }
   }
   const encoded = new Uint8Array(pool.memory, pool.used, pool.bytes.write(text, pool.used))

@@ -3,6 +3,7 @@
 
 import { type Clock, kib } from '@myelin/base'
 import { anyObject, count as flow, isPlainObject, where } from '@myelin/base/check'
+import { exactNumber } from '@myelin/wire/values'
 import { parameterFault } from '../control/faults.ts'
 import type { MethodSchemas } from '../control/methods.ts'
 import { shortText } from '../control/parameters.ts'
@@ -94,7 +95,7 @@ export class FlowPages {
         if (items.length === 0) this.#clock.setTimer(0, () => late.resolve(undefined))
         else if (length > pageLengthMax) break
         // It is a copy, because the method may change the value before the page is written.
-        items.push(JSON.parse(text))
+        items.push(JSON.parse(text, withExactNumbers))
       }
     } catch (error) {
       // The next call hears of the failure, after these values.
@@ -144,4 +145,16 @@ export function followPages(
       }
     })()
   })
+}
+
+/** A large integer has to keep its digits, and a large float its exponent. */
+function withExactNumbers(
+  _key: string,
+  value: unknown,
+  { source = '' }: { source?: string } = {},
+): unknown {
+  if (typeof value !== 'number') return value
+  return exactNumber(
+    Number.isSafeInteger(value) || !/^-?\d+$/.test(source) ? value : BigInt(source),
+  )
 }

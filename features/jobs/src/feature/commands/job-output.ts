@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { type Output, payloadLine, printable, showValue } from '@myelin/command'
+import { exactNumber } from '@myelin/wire/values'
 import type { JobStatus } from '../../backend.ts'
 
 /** The result of `myelin work` for an output that is too large for one. */
@@ -88,9 +89,8 @@ export async function roomForOutput(signal: AbortSignal): Promise<void> {
 }
 
 function jsonOf(value: unknown): string {
-  const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
   return JSON.stringify(showValue(value).payload, (_name, item: unknown) =>
-    typeof item === 'bigint' ? rawJSON(`${item}`) : item,
+    typeof item === 'bigint' ? exactNumber(item) : item,
   )
 }
 
