@@ -211,6 +211,21 @@ test('after a repair of an emptied trust store, peers are held back until the ow
   await until(async () => assert.deepEqual(await reads.mail(agent), values('mail')))
 })
 
+test('a deleted database does not read as empty, and no cursor is given again after its repair', async () => {
+  await using cem = new Machine(root, 'cem')
+  await cem.ok('init', 'cem')
+  copyTo(cem.home)
+  for (const name of ['jobs.sqlite', 'mail/mail.db', 'topics/topics.db'])
+    rmSync(join(cem.home, name))
+  for (const words of [['job', 'list'], ['inbox'], ['outbox'], ['dead-letters']])
+    assert.match((await cem.run(...words)).stderr, /the file is gone/, words.join(' '))
+  await cem.ok('repair', '--yes')
+  await using agent = await start(cem.home)
+  await agent.topics.publish('news', 'anew', { type: 'json' })
+  using reader = await agent.topics.inbox('news')
+  assert.ok(Number((await reader.next())?.cursor) > 3)
+})
+
 test('a damaged entry of a vault fails until it is written again, and the others go on', async () => {
   const home = copyTo(join(root, 'entry'))
   const file = join(home, databasesIn(home).find((name) => name.startsWith('vaults/')) as string)

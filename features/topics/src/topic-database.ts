@@ -2,7 +2,7 @@
 // of one turn share a transaction. After a failed write it accepts nothing, and has to be opened again.
 
 import { describeError } from '@myelin/base'
-import { Database, GroupCommit } from '@myelin/storage'
+import { Database, GroupCommit, openRepairing } from '@myelin/storage'
 import { topicError } from './errors.ts'
 import { topicFormat } from './topic-format.ts'
 
@@ -30,7 +30,7 @@ export class TopicDatabase {
       )
     try {
       const options = { access: 'shared', format: topicFormat, pragmas, pageBytes: 8192 } as const
-      this.sql = Database.open(path ?? ':memory:', options)
+      this.sql = openRepairing(() => Database.open(path ?? ':memory:', options))
     } catch (cause) {
       throw fault(cause)
     }

@@ -4,20 +4,13 @@
 import { describeError, type Random } from '@myelin/base'
 import { mailEpochBytes } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
-import {
-  Database,
-  type DatabaseFormat,
-  explain,
-  leaveMark,
-  readMark,
-  verifyTrees,
-} from '@myelin/storage'
+import { Database, type DatabaseFormat, explain, leaveMark, readMark } from '@myelin/storage'
 import { migrations } from './migrations/index.ts'
 import { putNote } from './note-rows.ts'
 import { reconcileMail } from './row-check.ts'
 
-/** Largest file that is checked completely. A file of 128 MiB takes a fraction of a second. */
-const pagesCheckedMax = 16_384
+/** In larger files, only the checksums of the mails show damage (row-check.ts). */
+const checkedBytesMax = 128 * 1024 * 1024
 
 // A lane is 4 · peer + priority, and a shelf 4 · type + priority. A row of outbox, inbox or unread
 // holds as many mails as `messages` says, and its number is that of the last one.
@@ -84,6 +77,7 @@ export class MailTables implements Disposable {
         access: 'one-writer',
         format: formatOf(path, random),
         pageBytes: 8192,
+        checkedBytesMax,
         // GroupCommit syncs the log instead.
         pragmas: `PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 4000;
           PRAGMA cache_size = -32768`,
@@ -103,9 +97,6 @@ export class MailTables implements Disposable {
   #recover(): Uint8Array {
     if (!this.database.checkpoint())
       throw mailboxError(`another process keeps reading ${this.path}; stop that process first`)
-    // In larger files, the checksums of the mails show damage (row-check.ts).
-    const pages = Number(this.database.rows('PRAGMA page_count')[0]?.[0])
-    if (pages <= pagesCheckedMax) verifyTrees(this.database.sqlite, 'quick')
     for (const _ of this.database.iterate('SELECT value, checksum FROM note'));
     return new Uint8Array(this.database.rows('SELECT epoch FROM epoch')[0]?.[0] as Uint8Array)
   }

@@ -15,12 +15,15 @@ export async function readDatabaseCopy<Value>(
   read: (database: Database) => Value | Promise<Value>,
 ): Promise<Value> {
   const scratch = await mkdtemp(join(folder, 'original-'))
+  const copy = join(scratch, 'copy')
   try {
-    const copy = join(scratch, 'copy')
     await copyFile(path, copy)
     if (existsSync(`${path}-wal`)) await copyFile(`${path}-wal`, `${copy}-wal`)
     using database = Database.read(copy)
     return await read(database)
+  } catch (error) {
+    if (error instanceof Error) error.message = error.message.replaceAll(copy, path)
+    throw error
   } finally {
     await rm(scratch, { recursive: true, force: true })
   }

@@ -8,11 +8,12 @@ import { checksumName, defineChecksums, matchesChecksum } from './checksums.ts'
 import { type DatabaseFormat, finishRepair, migrate, type Row } from './database-format.ts'
 import { damage, explain, faultKindOf } from './faults.ts'
 import { connectForReading } from './inspection.ts'
-import { databaseBusyMs } from './limits.ts'
+import { checkedAtOpeningBytesMax, databaseBusyMs } from './limits.ts'
 import { lockDatabase } from './locks.ts'
 import { noteDamagedFile } from './repair.ts'
 import { repairKnownDamage } from './self-repair.ts'
 import { createdEnding, requireStored, requireWholePages, wasCreated } from './store-files.ts'
+import { verifyTrees } from './verify.ts'
 
 export type Statement = {
   readonly [Call in 'get' | 'all' | 'run']: (
@@ -37,6 +38,8 @@ export interface DatabaseOptions {
   readonly pragmas?: string
   /** The size of pages in a new file. */
   readonly pageBytes?: number
+  /** The largest file whose trees the opening checks. A query may take a page that is zeroed in part for one without rows. */
+  readonly checkedBytesMax?: number
   /** How long to wait for another process. An exclusive database never waits. */
   readonly busyMs?: number
   /** How long to wait for the lock of `one-writer`. The default is not at all. */
@@ -67,7 +70,7 @@ export class Database implements Disposable {
    * options and those of SQLite.
    */
   static open(path: string, options: DatabaseOptions): Database {
-    const { access, format, inUse } = options
+    const { access, format, inUse, checkedBytesMax = checkedAtOpeningBytesMax } = options
     const isFile = path !== ':memory:'
     using undo = new DisposableStack()
     try {
@@ -78,6 +81,7 @@ export class Database implements Disposable {
       const isKnown = isFile && wasCreated(path)
       if (isKnown && database.version === 0) throw damage('the file has no tables')
       if (isFile) requireWholePages(path, Number(database.rows('PRAGMA page_size')[0]?.[0]))
+      if (isFile && statSync(path).size <= checkedBytesMax) verifyTrees(database.sqlite, 'quick')
       migrate(database, format)
       finishRepair(database, format)
       if (isFile) noteDamagedFile(path)

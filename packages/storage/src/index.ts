@@ -24,6 +24,11 @@ export {
   restoreHoldsName,
 } from './restore-holds.ts'
 export { openRepairing } from './self-repair.ts'
-export { createdEnding, damagedEnding, databaseEndings, wasCreated } from './store-files.ts'
+export {
+  createdEnding,
+  damagedEnding,
+  databaseEndings,
+  isStored,
+  wasCreated,
+} from './store-files.ts'
 export { isLocked, tryLock } from './try-lock.ts'
-export { verifyTrees } from './verify.ts'

@@ -36,3 +36,6 @@ export const folderQuietMs = 100
 
 assertLimits(syncFastMs < syncStallMs, 'a stall is not fast')
 assertLimits(syncPointsMin + syncPointsSlow <= syncPointsMax, 'a fast disk may be slow once')
+
+/** The check of a file of this size takes about a tenth of a second. */
+export const checkedAtOpeningBytesMax: number = 32 * 1024 * 1024

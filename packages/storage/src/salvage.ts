@@ -58,10 +58,17 @@ class TableCopy {
 
   /** Returns whether all rows are there. */
   run(): boolean {
-    if (this.#scan('ASC')) return this.#isWhole
-    if (this.#table.key[0] === 'rowid') this.#skipAhead()
-    else this.#scan('DESC')
-    return false
+    const hasEnded = this.#scan('ASC')
+    const { quoted, key, columns } = this.#table
+    if (!hasEnded && key[0] === 'rowid') this.#skipAhead()
+    else if (!hasEnded) this.#scan('DESC')
+    // SQLite reads zeros in a page as such a row.
+    const isEmpty = columns.map(({ name }) => `ifnull(${name}, 0) IS 0`).join(' AND ')
+    const empty =
+      key[0] === 'rowid' &&
+      this.#sqlite.prepare(`DELETE FROM main.${quoted} WHERE rowid = 0 AND ${isEmpty}`).run()
+        .changes
+    return hasEnded && this.#isWhole && !empty
   }
 
   /** Returns whether it has reached the end. It counts rows, since a search by key may read a damaged neighbour. */
@@ -72,11 +79,21 @@ class TableCopy {
       const { count, hasEnded } = this.#readable(
         `SELECT ${this.#names} ${rows} LIMIT -1 OFFSET ${at}`,
       )
-      if (count > 0) this.#insert(`${this.#names} ${rows} LIMIT ${count} OFFSET ${at}`)
+      this.#copy(rows, at, count)
       at += count
       if (hasEnded) return true
       if (!this.#copyRest(`${rows} LIMIT 1 OFFSET ${at}`)) return false
     }
+  }
+
+  /** A row with other bytes may break a constraint, which must not cost the rows around it. */
+  #copy(rows: string, at: number, count: number): void {
+    if (count === 0 || this.#insert(`${this.#names} ${rows} LIMIT ${count} OFFSET ${at}`)) return
+    if (count === 1) this.#isWhole = false
+    const half = Math.floor(count / 2)
+    if (half === 0) return
+    this.#copy(rows, at, half)
+    this.#copy(rows, at + half, count - half)
   }
 
   /** Copies the readable columns of a row. Returns false if there is no such row, because its page is damaged. */
@@ -88,8 +105,8 @@ class TableCopy {
       if (name === '"checksum"') return damagedChecksum
       return isReadable(name) ? name : (placeholders[type] ?? 0)
     }
-    if (checked === undefined) this.#isWhole = false
-    else this.#insert(`${columns.map(value)} ${row}`)
+    if (checked === undefined || !this.#insert(`${columns.map(value)} ${row}`))
+      this.#isWhole = false
     return true
   }
 
@@ -122,14 +139,15 @@ class TableCopy {
     }
   }
 
-  #insert(select: string): void {
+  #insert(select: string): boolean {
     try {
       this.#sqlite.exec(
         `INSERT OR REPLACE INTO main.${this.#table.quoted} (${this.#names}) SELECT ${select}`,
       )
+      return true
     } catch (error) {
       requireDamage(error)
-      this.#isWhole = false
+      return false
     }
   }
 }

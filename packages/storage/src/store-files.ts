@@ -21,6 +21,11 @@ export function wasCreated(path: string): boolean {
   return existsSync(path + createdEnding)
 }
 
+/** Whether there is a database to open, also one that is gone, whose opening says so. */
+export function isStored(path: string): boolean {
+  return existsSync(path) || wasCreated(path)
+}
+
 /** Throws if a database that was created is gone or empty. It does not open the file, which would end locks on it. */
 export function requireStored(path: string): void {
   const size = statSync(path, { throwIfNoEntry: false })?.size

@@ -77,6 +77,20 @@ test('each zeroed page is found, and a repair saves only true rows and admits th
   assert.ok(saved > 0.9 * pages * 2 * count, `${saved} rows of ${pages} files`)
 })
 
+test('zeros in a part of a page are found at the opening, and cost only the rows there', (t) => {
+  const path = filled(t)
+  const whole = readFileSync(path)
+  for (const at of [whole.indexOf(textOf(60)), whole.lastIndexOf(textOf(60))]) {
+    const end = at - (at % pageBytes) + pageBytes
+    writeFileSync(path, Buffer.from(whole).fill(0, end - 1024, end))
+    assert.throws(() => Database.open(path, options), /is damaged/)
+    assert.ok(hasLosses(repairDatabase(path, () => true)))
+    using database = Database.open(path, options)
+    const rows = readAll(database, 'item') + readAll(database, 'keyed')
+    assert.ok(rows > 2 * count - 15 && rows < 2 * count, `${rows} rows`)
+  }
+})
+
 test('a query refuses a value whose end is zeroed, and names the file and the command', (t) => {
   const path = filled(t)
   const whole = readFileSync(path)

@@ -19,7 +19,6 @@ import {
   requireInPlace,
   requireRoom,
   syncInThread,
-  verifyTrees,
 } from '@myelin/storage'
 import type { BundleId, BundleStore, KeptBundle, KnownBundle, StoreChanges } from '../node/ports.ts'
 
@@ -175,12 +174,13 @@ class OpenDatabase implements Disposable {
       access: 'shared',
       format: { schema, items: ['kept'] },
       pragmas,
+      // All bundles are read at the start anyway.
+      checkedBytesMax: Number.POSITIVE_INFINITY,
     })
     this.#path = path
     try {
       // A file that lacks a table is refused here, not at its first use.
       for (const sql of [keepKept, know]) this.database.statement(sql)
-      verifyTrees(this.database.sqlite, 'quick')
       this.#place = new DatabasePlace(path)
       this.#log = openSync(`${path}-wal`, 'r+')
     } catch (error) {

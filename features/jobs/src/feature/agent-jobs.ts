@@ -1,13 +1,12 @@
 // The running feature: `agent.jobs`, the workers of this agent and the queues that it keeps.
 
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Tracer } from '@myelin/base'
 import type { CallerInput, CallerOutput, Contract } from '@myelin/base/contracts'
 import type { HealthLine, RemainingParts } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import { restoreHold } from '@myelin/storage'
+import { isStored, restoreHold } from '@myelin/storage'
 import type { AttemptParts } from '../attempt.ts'
 import type { JobOrder, JobStatus, QueueBackend, QueueStatus, RateLimit } from '../backend.ts'
 import { jobError } from '../errors.ts'
@@ -80,7 +79,7 @@ export class Jobs {
     this.#search = search
     this.own = new LocalBackend({
       self: fabric.id,
-      isStored: () => path !== undefined && existsSync(path),
+      isStored: () => path !== undefined && isStored(path),
       create: () =>
         new Keeper({
           self: fabric.id,

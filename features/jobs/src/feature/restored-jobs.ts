@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import type { Restoring } from '@myelin/feature'
-import { readDatabaseCopy, restoreHold } from '@myelin/storage'
+import { damagedEnding, findDamage, readDatabaseCopy, restoreHold } from '@myelin/storage'
 import { isEnd } from '../backend.ts'
 import type { JobEntry } from '../keeper/job-entry.ts'
 import { followUp } from '../keeper/job-family.ts'
@@ -21,6 +21,7 @@ const goneBack =
   'Jobs that have ended after the backup run again, and later ones are missing. See "myelin job list".'
 const cancelAgain =
   'Before you confirm the restore, cancel each job that has ended since the backup with "myelin job cancel".'
+const damagedOriginal = 'The jobs of the original are damaged, so none is taken from it.'
 const carried = 'Jobs are as far as the original has them. See "myelin job list".'
 const unchecked =
   'No job starts until you confirm the restore, because some are known only from the original, or go on from its steps, checkpoints or retries; if you doubt it, check them with "myelin job show".'
@@ -35,8 +36,13 @@ interface Carried {
 export async function restoreJobs(restoring: Restoring): Promise<readonly string[]> {
   const { folder, original } = restoring
   if (original === undefined) return [goneBack, cancelAgain]
+  // A job that a damaged file lacks has not been deleted.
+  const from = join(original, jobsFile)
+  if (existsSync(from + damagedEnding) || findDamage(from) !== undefined) {
+    restoring.holdJobs()
+    return [damagedOriginal, goneBack, cancelAgain]
+  }
   const { cancelled, needsConfirmation } = await withRows(join(folder, jobsFile), (rows) => {
-    const from = join(original, jobsFile)
     const carry = (path: string | undefined) => withRows(path, (later) => carryOver(rows, later))
     if (!existsSync(from)) return carry(undefined)
     return readDatabaseCopy(from, folder, ({ sqlite }) => carry(sqlite.location() as string))

@@ -6,6 +6,7 @@ import { NodeError } from '@myelin/feature'
 import {
   checksumOf,
   Database,
+  damagedChecksum,
   explain,
   GroupCommit,
   leaveMark,
@@ -40,6 +41,9 @@ const selectBatches = `SELECT ${batchColumns} FROM batch`
 const cellColumns = 'name, slot, stamp, place, at'
 const cellsOfName = `SELECT ${cellColumns} FROM cell WHERE name = ?`
 
+const lostBatches = `SELECT DISTINCT cell.place FROM cell LEFT JOIN batch ON batch.place = cell.place
+  WHERE batch.id IS NULL OR batch.checksum = ${damagedChecksum}`
+
 const keepCell = `INSERT INTO cell VALUES (?, ?, ?, ?, ?) ON CONFLICT DO UPDATE
   SET stamp = excluded.stamp, place = excluded.place, at = excluded.at WHERE excluded.stamp > stamp`
 
@@ -70,6 +74,8 @@ export class VaultDatabase implements VaultStore {
     const sizes =
       'SELECT max(batch.place) FROM batch UNION ALL SELECT value + 0 FROM record WHERE name = ?'
     this.#size = Math.max(...database.rows(sizes, [sizeRecord]).flat().map(Number))
+    if (this.record(sizeRecord) !== undefined)
+      this.#damaged = database.rows(lostBatches).flat() as number[]
     const mark = `${path}-place`
     const known = this.record(markRecord)
     this.isCopy = known !== undefined && utf8Decode(known) !== readMark(mark)

@@ -49,10 +49,9 @@ function reconcile(database: Tables, incomplete: readonly string[]): void {
     )
   for (const table of ['record', 'note', 'key_page'])
     database.run(`DELETE FROM ${table} WHERE checksum = ${damagedChecksum}`)
-  if (incomplete.includes('batch'))
-    keep(
-      sizeRecord,
-      'SELECT ifnull(max(at), 0) FROM (SELECT cell.place AS at FROM cell UNION ALL SELECT note.place FROM note)',
-    )
+  keep(
+    sizeRecord,
+    'SELECT ifnull(max(at), 0) FROM (SELECT cell.place AS at FROM cell UNION ALL SELECT note.place FROM note)',
+  )
   if (incomplete.includes('cell')) keep(unmergedRecord, '1')
 }

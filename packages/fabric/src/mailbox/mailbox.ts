@@ -107,9 +107,14 @@ export class Mailbox {
     return this.#contents.traces
   }
 
-  /** Whether its store cannot be used at present. @internal */
+  /** Why its store cannot be used at present. @internal */
+  get storeFailure(): Error | undefined {
+    return this.#parts.store.failure
+  }
+
+  /** @internal */
   get hasFailed(): boolean {
-    return this.#parts.store.failure !== undefined
+    return this.storeFailure !== undefined
   }
 
   // ── Sending ────────────────────────────────────────────────────────────────────────────────────────────

@@ -4,6 +4,7 @@ import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/ba
 import { listedMailsMax } from '@myelin/door'
 import type { InboxMail } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
+import { faultKindOf } from '@myelin/storage'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import type { ControlMail } from './control-results.ts'
@@ -44,7 +45,7 @@ export const mailCalls: MailCalls = {
     return { isAcknowledged }
   },
   outbox: (_params, { agent }) => ({
-    recipients: agent.mail.box.stats.outbox.map(({ to, messages, bytes }) => ({
+    recipients: soundBox(agent).stats.outbox.map(({ to, messages, bytes }) => ({
       agent: to,
       name: knownName(agent, to),
       messages,
@@ -57,7 +58,7 @@ export const mailCalls: MailCalls = {
     return { count: await agent.mail.box.giveUp(targetOf(agent, to), reason) }
   },
   'dead-letters': ({ after = 0, limit = listedMailsMax }, { agent }) => {
-    const letters = agent.mail.box.deadLetters(after, Math.min(limit, listedMailsMax))
+    const letters = soundBox(agent).deadLetters(after, Math.min(limit, listedMailsMax))
     const shown = letters.map(({ mail, ...letter }) => ({
       ...letter,
       type: mail.type,
@@ -81,6 +82,14 @@ export const mailCalls: MailCalls = {
   },
 }
 
+/** A damaged mailbox must not look like an empty one. */
+function soundBox({
+  mail: { box },
+}: MailCallParts['agent']): MailCallParts['agent']['mail']['box'] {
+  if (faultKindOf(box.storeFailure) === 'damaged') throw box.storeFailure
+  return box
+}
+
 async function inbox(
   {
     after = 0,
@@ -97,7 +106,7 @@ async function inbox(
     const nowMs = clock.monotonicMs()
     for (const [cursor, untilMs] of loans) if (untilMs <= nowMs) loans.delete(cursor)
     for (let from = after; found.length < limit; ) {
-      const mails = agent.mail.box.peek(from, { messagesMax: limit, bytesMax: inboxBytesMax })
+      const mails = soundBox(agent).peek(from, { messagesMax: limit, bytesMax: inboxBytesMax })
       const last = mails.at(-1)
       if (last === undefined) break
       for (const mail of mails) {

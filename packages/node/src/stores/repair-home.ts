@@ -5,8 +5,9 @@ import { basename, dirname, join } from 'node:path'
 import { NodeError } from '@myelin/feature'
 import { damagedEnding, hasLosses, isInUse, type Repair, repairDatabase } from '@myelin/storage'
 import { type DamagedFile, damagedFiles, databasesOf } from '../backup/damaged-files.ts'
-import { endAuditLog } from '../backup/restore-effects.ts'
+import { endAuditLog, setAside } from '../backup/restore-effects.ts'
 import { addTodo } from '../backup/restore-todo.ts'
+import { builtInFeatures } from '../features/feature-list.ts'
 import { homeDatabaseName } from '../home/home-database.ts'
 
 export interface RepairOptions {
@@ -28,7 +29,15 @@ export interface RepairedFile extends DamagedFile {
 }
 
 const trustedAgain =
-  'A repair has lost a part of the trust store, so removed agents may be admitted again. This agent connects to no peer until you confirm; check "myelin trust list", and remove them again.'
+  'A repair has lost a part of the trust store, so trusted agents may be missing, and removed agents may be admitted again. This agent connects to no peer until you have checked "myelin trust list", and run "myelin restore --done".'
+
+/** The tables whose loss costs more than their names say. */
+const rowNames: Readonly<Record<string, string>> = {
+  peer: 'the names of senders, without which their mail is not delivered',
+  type: 'the names of types, without which their mail is not delivered',
+  unread: 'which mails are unread, so that some are not delivered',
+  record: 'the keys of the vault, without which no other copy can bring it back',
+}
 
 /** Throws `NODE_HOME` if the home is in use. */
 export async function repairHome({
@@ -54,7 +63,9 @@ export async function repairHome({
     const repair = isRepairable ? repairDatabase(path, accepts) : 'nothing'
     const isRepaired = isRepairable && accepts(repair)
     const next =
-      isRepaired && hasLosses(repair) ? await followUp(path, elsewhere, folder) : undefined
+      isRepaired && hasLosses(repair)
+        ? await followUp(path, repair, { folder, elsewhere })
+        : undefined
     const todo = isHeld ? trustedAgain : next
     const original =
       isRepaired && existsSync(path + damagedEnding) ? path + damagedEnding : undefined
@@ -65,9 +76,16 @@ export async function repairHome({
 
 async function followUp(
   path: string,
-  elsewhere: RepairOptions['elsewhere'],
-  folder: string,
+  repair: Repair,
+  { folder, elsewhere }: Omit<RepairOptions, 'acceptsLosses'>,
 ): Promise<string | undefined> {
+  const lacks = (...tables: string[]): boolean =>
+    repair === 'nothing' ||
+    tables.some((table) => repair.incomplete.includes(table) || table in repair.damaged)
+  if (path.endsWith(join('/', 'topics', 'topics.db')) && lacks('logs', 'skipped')) {
+    await skipCursors(dirname(dirname(path)))
+    return 'The cursors of retained topics continue far higher, because the last ones are not known.'
+  }
   const isElsewhere = path === elsewhere.get('audit/log.db')
   if (isElsewhere || path.endsWith(join('/', 'audit', 'log.db'))) {
     const ended = await endAuditLog(isElsewhere ? folder : dirname(dirname(path)))
@@ -76,7 +94,22 @@ async function followUp(
       : `A log that lacks entries cannot grow, so a new one begins. The old one is in ${ended}.`
   }
   const vault = /[/\\]vaults[/\\](\w+)\.sqlite$/.exec(path)?.[1]
-  return vault && `Get the rest from another copy with: myelin vault check ${vault}`
+  if (vault === undefined) return undefined
+  return lacks('record')
+    ? `Without its keys, this copy is lost. Restore a backup, or forget it and let another owner share ${vault} again.`
+    : `Get the rest from another copy with: myelin vault check ${vault}`
+}
+
+/** Topics do the same after a restore. */
+async function skipCursors(folder: string): Promise<void> {
+  const restoring = {
+    folder,
+    names: ['topics/topics.db'],
+    isWholeCluster: false,
+    holdJobs: () => {},
+  }
+  const topics = builtInFeatures.find(({ name }) => name === 'topics')
+  await topics?.restore?.({ ...restoring, setAside: (name) => setAside(folder, name) })
 }
 
 function lossesOf(repair: Repair): readonly string[] {
@@ -85,6 +118,6 @@ function lossesOf(repair: Repair): readonly string[] {
     ...Object.entries(repair.damaged).map(
       ([table, count]) => `${count} of the values in the table ${table}`,
     ),
-    ...repair.incomplete.map((table) => `rows of the table ${table}`),
+    ...repair.incomplete.map((table) => rowNames[table] ?? `rows of the table ${table}`),
   ]
 }
