@@ -36,7 +36,7 @@ export function watchProgramEdits({ Y, doc, origin, edited }: ProgramEditsParts)
         update !== before[index] &&
         !equalBytes(update, before[index] ?? emptyBytes)
       )
-        edited(Y.convertUpdateFormatV2ToV1(update))
+        edited(Y.convertUpdateFormatV2ToV1(addedTo(Y, before[index] ?? emptyBytes, update)))
   }
   // By the event `update`, Yjs has forgotten what was deleted.
   const observed = (transaction: Yjs.Transaction): void => {
@@ -69,6 +69,13 @@ export function watchProgramEdits({ Y, doc, origin, edited }: ProgramEditsParts)
 /** The insertions and the deletions that wait for earlier updates, in Yjs's second encoding. */
 function waitingIn({ store }: Yjs.Doc): readonly Uint8Array[] {
   return [store.pendingStructs?.update ?? emptyBytes, store.pendingDs ?? emptyBytes]
+}
+
+/** Only the end of `update`, if that is all that `stored` lacks. Otherwise many edits in a row would each store all. */
+function addedTo(Y: typeof Yjs, stored: Uint8Array, update: Uint8Array): Uint8Array {
+  if (stored.length === 0) return update
+  const end = Y.diffUpdateV2(update, Y.encodeStateVector(Y.parseUpdateMetaV2(stored).to))
+  return equalBytes(Y.mergeUpdatesV2([stored, end]), update) ? end : update
 }
 
 function deletesOnlyFormatting(Y: typeof Yjs, transaction: Yjs.Transaction): boolean {

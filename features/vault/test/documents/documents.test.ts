@@ -293,6 +293,27 @@ for (const [kind, [edit, expected]] of Object.entries(relayedEdits))
       assert.equal(await storedText(alice), expected)
     })
 
+for (const isReversed of [false, true])
+  test(`many relayed edits that wait are all stored${isReversed ? ', also in reverse' : ', each once'}`, async () => {
+    const { alice, bob, sync } = await editors()
+    await using server = await openDocument(alice, 'plan')
+    await using member = await openDocument(bob, 'plan')
+    const [editor, updates] = [new Y.Doc(), [] as Uint8Array[]]
+    await write(member, 'first')
+    Y.applyUpdate(editor, Y.encodeStateAsUpdate(member.doc))
+    editor.on('update', (update) => updates.push(update))
+    for (let at = 0; at < 40; at += 1) editor.getText('text').insert(5, `${at}`.padEnd(100))
+    for (const update of isReversed ? updates.toReversed() : updates) {
+      Y.applyUpdate(server.doc, update, 'socket')
+      await server.save()
+    }
+    await server.close()
+    const bytes = alice.keys().reduce((sum, key) => sum + (alice.get(key) as Uint8Array).length, 0)
+    if (!isReversed) assert.ok(bytes < 10_000, `${bytes} bytes`)
+    sync()
+    assert.equal(await storedText(alice), editor.getText('text').toString())
+  })
+
 test('formatting that an observer removes from arriving text is stored', async () => {
   const { alice } = await editors()
   await using plain = await openDocument(alice, 'plan')
