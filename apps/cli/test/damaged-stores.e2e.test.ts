@@ -12,6 +12,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { after, before, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { filesIn, Machine, until } from '@myelin/fixtures/duties'
@@ -224,6 +225,23 @@ test('a deleted database does not read as empty, and no cursor is given again af
   await agent.topics.publish('news', 'anew', { type: 'json' })
   using reader = await agent.topics.inbox('news')
   assert.ok(Number((await reader.next())?.cursor) > 3)
+})
+
+test('the export of a vault that has lost entries fails', async () => {
+  await using dia = new Machine(root, 'dia')
+  await dia.ok('init', 'dia')
+  const name = databasesIn(copyTo(dia.home)).find((one) => one.startsWith('vaults/')) as string
+  {
+    using database = new DatabaseSync(join(dia.home, name))
+    database.exec(
+      'UPDATE batch SET content = zeroblob(9) WHERE length(content) > 9000; DELETE FROM key_page',
+    )
+  }
+  await dia.ok('repair', '--yes')
+  const { code, stdout, stderr } = await dia.run('vault', 'export', 'shop')
+  assert.notEqual(code, 0)
+  assert.match(stdout, /"first"/)
+  assert.match(stderr, /damaged.*myelin vault check/)
 })
 
 test('a damaged entry of a vault fails until it is written again, and the others go on', async () => {

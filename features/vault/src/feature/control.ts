@@ -179,6 +179,9 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   'vault-consents': async ({ vault }, call) => ({
     records: (await call.running.get(vault)).consents(),
   }),
+  'vault-damage': async ({ vault }, call) => ({
+    batches: (await call.running.get(vault)).replica.entries.damagedBatches,
+  }),
   'vault-check': async ({ vault }, call) => {
     const check = await call.running.check(vault, { signal: call.signal })
     const suspects = check.suspects.map((one) => ({ ...one, name: nameOf(one.agent, call) }))

@@ -82,6 +82,11 @@ export const vaultMethods = {
     params: { ...keyed, amount: shortText },
     result: record({ value: base64url }),
   },
+  'vault-damage': {
+    describes: 'Counts the damaged batches that entries are known to need.',
+    params: named,
+    result: record({ batches: count }),
+  },
   'vault-history': {
     describes: 'Returns the changes of an entry, the oldest first.',
     params: keyed,

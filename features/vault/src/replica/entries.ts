@@ -114,7 +114,12 @@ export class Entries {
     return this.#changes(this.#store.cells(this.#keys.nameOf(key)))
   }
 
-  /** The same for a reader. Throws `VAULT_STORE` if one of the changes is damaged. */
+  /** The number of damaged batches that entries are known to need. */
+  get damagedBatches(): number {
+    return this.#store.damaged ?? 0
+  }
+
+  /** As `changesOf`, for a reader. Throws `VAULT_STORE` if one of the changes is damaged. */
   wholeChangesOf(key: string): readonly PlacedChange[] {
     const cells = currentCells(this.#store, this.#store.cells(this.#keys.nameOf(key)))
     const changes = cells.map(
