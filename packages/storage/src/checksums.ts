@@ -16,7 +16,7 @@ export function checksumOf(value: string | Uint8Array | null): number {
 
 /** Takes what a query has returned. A damaged row may have any type. */
 export function matchesChecksum(value: unknown, checksum: unknown): boolean {
-  // A process of an earlier release, which had the file open during its migration, writes none.
+  // A process of an earlier release that shares the file writes none.
   if (checksum === null) return true
   const isValue = value === null || typeof value === 'string' || value instanceof Uint8Array
   return isValue && checksumOf(value) === checksum

@@ -29,7 +29,7 @@ import {
   requireInPlace,
   syncInThread,
 } from '@myelin/storage'
-import { migrations } from '../migrations/index.ts'
+import { migrateHome } from '../migrations/index.ts'
 import { HomeEntries } from './home-entries.ts'
 
 export const homeDatabaseName = 'home.db'
@@ -81,10 +81,11 @@ export class HomeDatabase {
       const pragmas = 'PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON'
       database = Database.open(path, {
         access: 'shared',
-        format: { schema, migrations },
+        format: { schema },
         pragmas,
         busyMs,
       })
+      migrateHome(database)
       return new HomeDatabase(folder, database, openSync(`${path}-wal`, 'r+'))
     } catch (cause) {
       database?.[Symbol.dispose]()

@@ -1,5 +1,14 @@
-// The SQL that brings `home.db` from each released format to the next. A released step never changes.
+// Brings the `home.db` of an earlier release up to date. Its format stays the first, because commands and agents of
+// several releases share the file, and the earlier ones name the columns that they use.
 
-import { addChecksums } from '@myelin/storage'
+import { addChecksums, type Tables } from '@myelin/storage'
 
-export const migrations: readonly string[] = [addChecksums({ entry: 'text' })]
+export function migrateHome(database: Tables): void {
+  const isDone = (): boolean =>
+    database.rows("SELECT 1 FROM pragma_table_info('entry') WHERE name = 'checksum'").length > 0
+  if (isDone()) return
+  database.transaction(() => {
+    // Another process may have done it while this one waited.
+    if (!isDone()) database.sqlite.exec(addChecksums({ entry: 'text' }))
+  })
+}

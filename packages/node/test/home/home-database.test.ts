@@ -264,3 +264,22 @@ test('an agent that has closed does not warn that its home cannot be read', asyn
   one.refreshHome()
   assert.equal(events.includes('home-not-read'), false)
 })
+
+test('an earlier release can go on writing a home whose entries have got checksums', async () => {
+  const [path, first, second] = [fresh(), agent(), agent()]
+  await (await open(path)).close()
+  using earlier = new DatabaseSync(join(path, 'home.db'))
+  earlier.exec('ALTER TABLE entry DROP COLUMN checksum')
+  const add = (id: AgentId) =>
+    earlier
+      .prepare("INSERT INTO entry (document, key, text) VALUES ('trust.json', ?, ?)")
+      .run(id, JSON.stringify([entry(id)]))
+  add(first)
+  await (await open(path)).close()
+  add(second)
+  const home = await open(path)
+  assert.deepEqual(names(home), [first, second])
+  await home.close()
+  const state = 'SELECT count(checksum) AS checked, user_version FROM entry, pragma_user_version'
+  assert.deepEqual({ ...earlier.prepare(state).get() }, { checked: 1, user_version: 1 })
+})
