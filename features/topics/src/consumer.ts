@@ -134,8 +134,6 @@ export class Consumer {
       this.#rows.save()
       if (this.#fetching === undefined) void this.#fetch()
       await Promise.all([database.settled(), this.#catchUp()])
-      // A program at the door learns of a topic that cannot be read in the answer to its call.
-      if (program !== undefined && this.#queue.size === 0) this.#starve()
       return reader
     } catch (error) {
       reader[Symbol.dispose]()

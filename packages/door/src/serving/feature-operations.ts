@@ -1,5 +1,6 @@
 // Carries out the operations that features declare for the door.
 
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { ChannelOperation, DoorMessage, ReaderOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { programGone } from '../protocol/door-faults.ts'
@@ -40,6 +41,8 @@ async function read(
     if (parts.signal.aborted) close()
     else feedReader(frame.id, credit, { ...permitted, next, [Symbol.dispose]: close }, parts)
   })
+  // With credit, the first read has begun. If that fails at once, its `fail` has to come before the answer.
+  if (credit > 0) await nextTurn()
 }
 
 /** Gives the program messages one after the other. Each is kept until it is answered. */
