@@ -348,6 +348,8 @@ export interface JobSource {
   want(count: number): void
   /** The worker takes no more jobs, so its affinity keys go to others. */
   drain(): void
+  /** After `drain`, resolves when no further job is on its way. It never rejects. */
+  drained?(): Promise<unknown>
   /** Resolves when the backend knows the worker, or the first try to tell it has failed. */
   readonly announced?: Promise<void>
   /** Why no jobs can come at the moment. */

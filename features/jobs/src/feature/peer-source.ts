@@ -101,6 +101,11 @@ export class PeerSource implements JobSource {
     if (this.#isServing) this.#rpc?.tell(workerCalls.drain, undefined)
   }
 
+  /** The keeper answers in order, so any call shows that it has read what was sent before. */
+  drained(): Promise<unknown> {
+    return this.#call(workerCalls.reportNext, undefined).catch(() => {})
+  }
+
   /** Call this when the peer has connected or left, or has said that it has jobs. */
   wake(): void {
     this.#isWoken = true

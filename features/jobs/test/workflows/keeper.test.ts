@@ -310,3 +310,18 @@ test('a child needs the right to submit of both its submitter and its worker', s
   )
   assert.deepEqual(await keeper.jobs.list({ queue: 'secret' }), [])
 })
+
+test(
+  'a job that is submitted right after a worker has closed is not given to it',
+  slow,
+  async (t) => {
+    const { manager, hand } = await keeperCast(t)
+    for (let round = 0; round < 5; round += 1) {
+      const worker = hand.jobs.work(`q${round}`, () => 'done')
+      await (await manager.jobs.submit(`q${round}`)).result()
+      await worker.close()
+      const job = await manager.jobs.submit(`q${round}`, 0, { attempts: 1 })
+      assert.partialDeepStrictEqual(await job.status(), { state: 'waiting', attempt: 0 })
+    }
+  },
+)
