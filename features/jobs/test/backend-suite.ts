@@ -292,9 +292,13 @@ export function backendSuite(
 
   it('the job of a worker that closes goes to another one', async ({ jobs, hand, worker }) => {
     verifies('R081')
-    const first = hand.jobs.work('move', ({ signal }) => aborted(signal))
+    const started = Promise.withResolvers<void>()
+    const first = hand.jobs.work('move', ({ signal }) => {
+      started.resolve()
+      return aborted(signal)
+    })
     const job = await jobs.submit('move', 0, { backoffMs: 3_600_000 })
-    await reaches(job, 'running')
+    await started.promise
     await first.close({ drainMs: 0 })
     ;(await worker()).jobs.work('move', ({ attempt }) => attempt)
     assert.equal(await job.result(), 2)
