@@ -81,7 +81,6 @@ function turnTo(): void {
   if (state.connection === 'signed-out') connectionIs('opening', '')
   if (address.text === before.text) return
   state.address = address
-  state.isPageOld = true
   if (address.text.split('?')[0] !== before.text.split('?')[0]) {
     isNewView = state.connection !== 'opening'
     state.samples = []

@@ -12,8 +12,8 @@ export interface State {
   connection: 'opening' | 'open' | 'lost' | 'signed-out'
   /** When the agent was last heard, by its clock. */
   heardMs: number
-  /** Whether `news.page` is still that of the address before. */
-  isPageOld: boolean
+  /** The address to which `news.page` belongs, which may still be the one before. */
+  pageAddress: string
   /** What the last action has done, for a while. */
   notice: string
   /** Why an action has failed, by what it was about. */
@@ -34,7 +34,7 @@ export const state: State = {
   skewMs: 0,
   connection: 'opening',
   heardMs: 0,
-  isPageOld: false,
+  pageAddress: currentAddress().text,
   notice: '',
   faults: new Map(),
   busy: new Set(),
@@ -76,7 +76,7 @@ export function take({ nowMs: atMs, ...parts }: News): void {
   state.connection = 'open'
   state.heardMs = nowMs()
   state.news = { ...state.news, ...parts }
-  if (parts.page !== undefined) state.isPageOld = false
+  if (parts.page !== undefined) state.pageAddress = state.address.text
   const { metrics, askers } = parts
   if (metrics) state.samples = [...state.samples, { atMs: nowMs(), metrics }].slice(-samplesMax)
   for (const id of askers ? state.settled : [])
@@ -106,7 +106,10 @@ export interface Deed<Value> {
 }
 
 /** Calls the agent, and resolves with undefined if that has failed. */
-export async function act<Value = null>(deed: Deed<Value>): Promise<Value | undefined> {
+export async function act<Value = null>(
+  deed: Deed<Value>,
+  report?: (outcome: string) => void,
+): Promise<Value | undefined> {
   const { about, notice } = deed
   if (state.busy.has(about)) return undefined
   state.busy.add(about)
@@ -115,8 +118,11 @@ export async function act<Value = null>(deed: Deed<Value>): Promise<Value | unde
   const waiting = setTimeout(() => tell(unconfirmed, Infinity), waitingMs)
   try {
     const value = await call<Value>(deed.call, deed.given)
-    if (notice !== undefined) tell(typeof notice === 'string' ? notice : notice(value))
-    else if (state.notice === unconfirmed) tell('')
+    if (notice !== undefined) {
+      const outcome = typeof notice === 'string' ? notice : notice(value)
+      tell(outcome)
+      report?.(outcome)
+    } else if (state.notice === unconfirmed) tell('')
     if (deed.settles) state.settled.add(about)
     return value
   } catch (error) {
@@ -135,8 +141,9 @@ export async function act<Value = null>(deed: Deed<Value>): Promise<Value | unde
   }
 }
 
-function tell(notice: string, forMs = noticeMs): void {
+export function tell(notice: string, forMs = noticeMs): void {
   state.notice = notice
+  changed()
   clearTimeout(noticeTimer)
   if (forMs === Infinity) return
   noticeTimer = setTimeout(() => {

@@ -17,6 +17,8 @@ export type Phrase =
       readonly to?: ViewAddress
       readonly isCode?: true
       readonly tone?: Tone
+      /** Adds a button that copies this, such as the whole id of which `text` shows the end. */
+      readonly copy?: string
     }
   | { readonly count: number; readonly to: ViewAddress }
   | { readonly badge: string; readonly tone: Tone }
@@ -37,6 +39,8 @@ export interface ViewAction {
   readonly name: string
   readonly given: Readonly<Record<string, string>>
   readonly label: string
+  /** `primary` is the expected choice, and `destructive` one that refuses, ends or deletes. Default: `plain`. */
+  readonly kind?: 'primary' | 'destructive' | 'plain'
   /** What it concerns. Screen readers say it after the label. */
   readonly about: string
   /** Adds a text field with this label, whose content is passed as `given.text`. */
@@ -46,6 +50,13 @@ export interface ViewAction {
   /** The label for a second click, without which nothing happens. */
   readonly confirm?: string
 }
+
+/** Text in a fixed-width font. */
+export type ViewListing =
+  /** It can be copied. A long one is folded to its first lines, unless it has `isUnfolded`. */
+  | { readonly kind: 'code'; readonly text: string; readonly isUnfolded?: boolean }
+  /** The lines that differ between two texts, with the lines around them. */
+  | { readonly kind: 'diff'; readonly before: string; readonly after: string }
 
 /** Something that waits for the person. */
 export interface ViewCard {
@@ -58,6 +69,8 @@ export interface ViewCard {
   /** Shown whole, with its line breaks. */
   readonly text?: string | undefined
   readonly facts?: readonly ViewFact[]
+  /** Shown below `facts`, each under its title. */
+  readonly listings?: readonly (ViewListing & { readonly title: string })[]
   /** Set apart from `text` and `facts`, so that those cannot pass for it. */
   readonly context?: readonly ViewFact[]
   readonly actions?: readonly ViewAction[]
@@ -95,9 +108,17 @@ export interface ViewFilter {
   readonly choices?: readonly string[]
 }
 
+/** What has become of cards that have left their list, such as who answered, by their keys. A page that has shown such a card says this in its place. */
+export type ViewOutcomes = Readonly<Record<string, Cell>>
+
 type Content =
+  | ViewListing
   | { readonly kind: 'facts'; readonly facts: readonly ViewFact[] }
-  | { readonly kind: 'cards'; readonly cards: readonly ViewCard[] }
+  | {
+      readonly kind: 'cards'
+      readonly cards: readonly ViewCard[]
+      readonly outcomes?: ViewOutcomes
+    }
   | {
       readonly kind: 'table'
       readonly columns: readonly string[]
@@ -145,6 +166,7 @@ export interface ViewPage {
 export interface ViewNeeds {
   /** The most urgent first. */
   readonly cards: readonly ViewCard[]
+  readonly outcomes?: ViewOutcomes
   /** What the cards leave out. */
   readonly more?: readonly (ViewLink & { readonly count: number })[]
 }

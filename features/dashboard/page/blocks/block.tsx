@@ -7,6 +7,7 @@ import { hrefOf } from '../address.ts'
 import { state } from '../store.ts'
 import { LongText, SuppliedCard } from './card.tsx'
 import { Chart } from './chart.tsx'
+import { Listing } from './listing.tsx'
 import { Facts, ViewName, Words } from './phrase.tsx'
 import { Table } from './table.tsx'
 import { Timeline } from './timeline.tsx'
@@ -71,6 +72,10 @@ function contentOf(block: ViewBlock): ComponentChildren {
           <LongText text={block.text} label={block.title ?? 'Text'} isLog={block.isLog} />
         )
       )
+    case 'code':
+      return block.text !== '' && <Listing of={block} label={block.title ?? 'Text'} />
+    case 'diff':
+      return <Listing of={block} label={block.title ?? 'Changes'} />
     case 'chart':
       return block.x.length > 0 && <Chart {...block} />
   }

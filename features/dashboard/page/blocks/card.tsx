@@ -4,6 +4,7 @@ import type { Tone, ViewCard } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
 import { Actions } from './controls.tsx'
+import { Listing } from './listing.tsx'
 import { Facts, Moment, Words } from './phrase.tsx'
 
 interface CardProps {
@@ -30,7 +31,7 @@ export function Card({ kind, tone, title, atMs, children }: CardProps): VNode {
 }
 
 export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
-  const { kind, tone, title, atMs, text, facts = [], context = [], actions } = card
+  const { kind, tone, title, atMs, text, facts = [], listings = [], context = [], actions } = card
   return (
     <Card kind={kind} tone={tone} title={<Words of={title} />} atMs={atMs}>
       {text && (
@@ -39,6 +40,12 @@ export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
         </pre>
       )}
       {facts.length > 0 && <Facts facts={facts} />}
+      {listings.map((listing) => (
+        <div key={listing.title}>
+          <h4>{listing.title}</h4>
+          <Listing of={listing} label={listing.title} />
+        </div>
+      ))}
       {context.length > 0 && (
         <div class="context">
           <Facts facts={context} />

@@ -4,6 +4,7 @@ import type { ViewAction } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useState } from 'preact/hooks'
 import { act, type Deed, state } from '../store.ts'
+import { ReportOutcome } from './cards.tsx'
 import { personLengthMax, usePerson } from './person.ts'
 import { ViewName } from './phrase.tsx'
 
@@ -13,6 +14,8 @@ interface ButtonProps<Value> {
   /** What screen readers say after the label. */
   readonly about?: string
   readonly confirm?: string | undefined
+  readonly kind?: ViewAction['kind']
+  /** The same as the kind `primary`. */
   readonly isPrimary?: boolean
 }
 
@@ -26,7 +29,9 @@ export function Button<Value>({
   about,
   confirm,
   isPrimary,
+  kind = isPrimary ? 'primary' : 'plain',
 }: ButtonProps<Value>): VNode {
+  const report = useContext(ReportOutcome)
   const [askedMs, setAskedMs] = useState<number>()
   const isAsking = askedMs !== undefined
   const shown = isAsking ? (confirm ?? label) : label
@@ -34,13 +39,13 @@ export function Button<Value>({
     if (confirm !== undefined && !isAsking) setAskedMs(timeStamp)
     else if (detail < 2 || timeStamp - (askedMs ?? timeStamp) > doubleClickMs) {
       setAskedMs(undefined)
-      void act(deed)
+      void act(deed, report)
     }
   }
   return (
     <button
       type="button"
-      class={isAsking ? 'grave' : isPrimary ? 'primary' : undefined}
+      class={isAsking ? 'destructive' : kind}
       dir="auto"
       aria-disabled={state.busy.has(deed.about)}
       aria-label={about && `${shown}: ${about}`}
@@ -67,11 +72,12 @@ interface FieldProps<Value> {
 /** Enter sends, as in a chat, and Shift+Enter begins a new line. */
 export function Field<Value>(props: FieldProps<Value>): VNode {
   const { about, label, placeholder, button, children, deedFor } = props
+  const report = useContext(ReportOutcome)
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault()
     const form = event.currentTarget as HTMLFormElement
     const text = String(new FormData(form).get('text')).trim()
-    if (text === '' || (await act(deedFor(text))) === undefined) return
+    if (text === '' || (await act(deedFor(text), report)) === undefined) return
     state.drafts.delete(about)
     for (const field of form.querySelectorAll('textarea')) field.value = ''
   }
@@ -128,10 +134,17 @@ export function Actions({
   return (
     <div class="actions">
       {of.map((action) => {
-        const { label, about, field, confirm } = action
+        const { label, about, field, confirm, kind } = action
         const key = keyOf(action)
         return field === undefined ? (
-          <Button key={key} deed={deedOf(action)} label={label} about={about} confirm={confirm} />
+          <Button
+            key={key}
+            deed={deedOf(action)}
+            label={label}
+            about={about}
+            confirm={confirm}
+            kind={kind}
+          />
         ) : (
           <Field
             key={key}

@@ -6,6 +6,7 @@ import { useContext } from 'preact/hooks'
 import { hrefOf } from '../address.ts'
 import { nowMs } from '../store.ts'
 import { bytesText, durationText, elapsedText, momentText, numberText } from '../words.ts'
+import { CopyButton } from './copy-button.tsx'
 
 /** The name of the view to which addresses and actions belong. */
 export const ViewName = createContext('')
@@ -40,9 +41,14 @@ function OnePhrase({ phrase }: { readonly phrase: Phrase }): VNode {
   if ('durationMs' in phrase) return <span class="amount">{durationText(phrase.durationMs)}</span>
   if ('bytes' in phrase) return <span class="amount">{bytesText(phrase.bytes)}</span>
   if ('progress' in phrase) return <progress value={phrase.progress} aria-label="Progress" />
-  const { text, to, isCode, tone } = phrase
+  const { text, to, isCode, tone, copy } = phrase
   const inner = <bdi class={tone && `tone-${tone}`}>{isCode ? <code>{text}</code> : text}</bdi>
-  return to === undefined ? inner : <a href={hrefOf(view, to)}>{inner}</a>
+  return (
+    <>
+      {to === undefined ? inner : <a href={hrefOf(view, to)}>{inner}</a>}
+      {copy !== undefined && <CopyButton text={copy} about={text} />}
+    </>
+  )
 }
 
 export function Moment({ atMs }: { readonly atMs: number }): VNode {

@@ -7,7 +7,8 @@ import { ViewName, Words } from '../blocks/phrase.tsx'
 import { state } from '../store.ts'
 
 export function SuppliedView(): VNode {
-  const { address, news, isPageOld, connection } = state
+  const { address, news, pageAddress, connection } = state
+  const isPageOld = pageAddress !== address.text
   const { page, views } = news
   const listed = views?.find(({ name }) => name === address.view)?.title
   const isFailing = Boolean(news['fault:page']) || connection === 'lost'
