@@ -186,6 +186,12 @@ export interface Feature<
   readonly endWarning?: string
   /** Makes a restored home safe to use. Returns what its owner still has to do, in sentences. */
   restore?(restoring: Restoring): Promise<readonly string[]> | readonly string[]
+  /**
+   * Converts the stores of a built-in feature in a home of the earlier version `found`, before `attach`. It is called
+   * again after a crash, and if it throws, the agent does not start.
+   * @internal
+   */
+  migrate?(host: HostOf<Settings, Shape>, found: number): Promise<void>
   /** If so, `createAgent` opens the feature, and fails if that does. */
   isConfigured?(host: HostOf<Settings, Shape>): boolean
   attach?(

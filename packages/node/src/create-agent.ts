@@ -42,6 +42,7 @@ import { poolOfView } from './configuration/pool-defaults.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
 import type { SettingsOf } from './features/feature-types.ts'
+import { migrateHome } from './home/home-version.ts'
 import { openAgentLibp2p, transportsOf } from './libp2p/agent-libp2p.ts'
 import { watchRemovals } from './mailbox/removed-mail.ts'
 import type { Start } from './requirements/start-options.ts'
@@ -213,6 +214,8 @@ async function compose(
     agent.use(
       watchRemovals({ box: named.mail.box, trust: belongings.home.trust, isRemoved, logger }),
     )
+    const folder = creation.options.store === undefined ? creation.configuration.home : undefined
+    await migrateHome(belongings.home, folder, (found) => agent.features.migrate(found))
     await agent.features.attach(agent)
     const { isolated } = agent.features
     if (isolation === undefined) ways.push(...agent.features.transports)

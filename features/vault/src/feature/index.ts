@@ -59,6 +59,9 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
     { path: keyName, opensFeature: false, writers: 'several', save: 'copy', restore: 'goes on' },
   ],
   restore,
+  migrate: async (host, found) => {
+    if (found < 2) await (await import('./migrations/stored-offers.ts')).moveStoredOffers(host)
+  },
   examine: async (_host, _environment, home) =>
     home === undefined ? [] : (await import('./stopped-vaults.ts')).examineVaults(home),
   attach: (host, slot) => {

@@ -5,10 +5,10 @@ import { type FeatureHost, registerBytes } from '@myelin/feature'
 import { Vaults } from './agent-vaults.ts'
 import { invitationType, keyName, parcelType, questionType } from './names.ts'
 import { RecordedVaultStore, rowsOf, type VaultRecords } from './recorded-store.ts'
-import { VaultCopy } from './vault-copy.ts'
+import { VaultCopy, type VaultCopyParts } from './vault-copy.ts'
 import type { VaultFile } from './vault-file.ts'
 import { type VaultFailure, vaultFault } from './vault-names.ts'
-import type { VaultCopies, VaultCopiesParts } from './vault-place.ts'
+import type { VaultCopies } from './vault-place.ts'
 
 /** By the id of each vault, the name that it holds. It is empty if another vault holds that. */
 const namesPrefix = 'vault-names/'
@@ -38,10 +38,10 @@ export async function openPageVaults(host: FeatureHost, records = noRecords): Pr
 class RecordedCopies implements VaultCopies {
   readonly copies = new Map<string, VaultCopy>()
   readonly failures = new Map<string, VaultFailure>()
-  readonly #parts: VaultCopiesParts
+  readonly #parts: VaultCopyParts
   readonly #records: VaultRecords
 
-  constructor(parts: VaultCopiesParts, records: VaultRecords) {
+  constructor(parts: VaultCopyParts, records: VaultRecords) {
     this.#parts = parts
     this.#records = records
   }

@@ -18,16 +18,12 @@ import type { VaultStore } from '../ports.ts'
 /** A home never changes its mode, so its files need no mark. */
 const keyCipher = () => (isFipsMode() ? aes256Gcm : xchacha20Poly1305)
 
-/** `invited`: an offer, as earlier versions have stored them. */
-export type VaultState = 'open' | 'invited'
-
 export interface VaultFile {
   readonly id: Uint8Array
   readonly name: string
   readonly founder: AgentId
   /** The owner that has shared it with this agent, if that is not the founder. */
   readonly inviter?: AgentId | undefined
-  readonly state: VaultState
   readonly keys: DataKeys
 }
 
@@ -41,6 +37,9 @@ const names = {
   keys: 'keys',
   inviter: 'inviter',
 } as const
+
+/** A file in another state holds no vault that the owner has joined. */
+const openState = 'open'
 
 export class VaultFiles {
   readonly #homeKey: Uint8Array
@@ -58,20 +57,19 @@ export class VaultFiles {
     if (id === undefined || keys === undefined) return undefined
     const text = (name: string) => utf8Decode(store.record(name) ?? new Uint8Array(0)) ?? ''
     const described = { name: text(names.name), founder: text(names.founder) as AgentId }
-    const state = text(names.state)
-    if (state !== 'open' && state !== 'invited')
+    if (text(names.state) !== openState)
       throw new NodeError('NODE_VAULT', 'its file was changed', { kind: 'usage' })
     const inviter = (text(names.inviter) || undefined) as AgentId | undefined
-    return { id, ...described, inviter, state, keys: this.openKeys(keys, { id, ...described }) }
+    return { id, ...described, inviter, keys: this.openKeys(keys, { id, ...described }) }
   }
 
-  write(store: VaultStore, { id, name, founder, inviter, state, keys }: VaultFile): void {
+  write(store: VaultStore, { id, name, founder, inviter, keys }: VaultFile): void {
     store.write(() => {
       store.keepRecord(names.id, id)
       store.keepRecord(names.name, utf8Encode(name))
       store.keepRecord(names.founder, utf8Encode(founder))
       if (inviter !== undefined) store.keepRecord(names.inviter, utf8Encode(inviter))
-      store.keepRecord(names.state, utf8Encode(state))
+      store.keepRecord(names.state, utf8Encode(openState))
       store.keepRecord(names.keys, this.sealKeys(keys, { id, name, founder }))
     })
   }

@@ -3,24 +3,25 @@
 // while its database is damaged or open in another process.
 
 import { existsSync } from 'node:fs'
-import { readdir, readFile, rm } from 'node:fs/promises'
+import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, hexEncode, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
-import { adviceOn, databaseEndings, hasRoom, lockBeside, lockDatabase } from '@myelin/storage'
+import { adviceOn, hasRoom, lockBeside } from '@myelin/storage'
 import { MemoryVaultStore } from '../memory-store.ts'
 import type { VaultStore } from '../ports.ts'
 import { isVaultName } from '../sync/invitation.ts'
 import { reopenMs } from './limits.ts'
 import { restoredEnding } from './names.ts'
-import { VaultCopy } from './vault-copy.ts'
+import { VaultCopy, type VaultCopyParts } from './vault-copy.ts'
 import { VaultDatabase } from './vault-database.ts'
+import { deleteVaultFiles } from './vault-deletion.ts'
 import type { VaultFile } from './vault-file.ts'
 import { unmergedRecord } from './vault-format.ts'
 import { holdersOf, isVaultId, type VaultFailure, vaultFault } from './vault-names.ts'
-import type { VaultCopies, VaultCopiesParts } from './vault-place.ts'
+import type { VaultCopies } from './vault-place.ts'
 
-export interface VaultFolderParts extends VaultCopiesParts {
+export interface VaultFolderParts extends VaultCopyParts {
   /** Undefined keeps vaults in memory. */
   readonly folder: string | undefined
 }
@@ -100,17 +101,8 @@ export class VaultFolder implements VaultCopies {
     const copy = this.copies.get(id)
     this.copies.delete(id)
     await copy?.[Symbol.asyncDispose]()
-    const path = this.#pathOf(id)
-    if (path === undefined) return
-    {
-      using _lock = lockDatabase(path, () => vaultFault(`another process has ${path} open`))
-      for (const end of [...databaseEndings, '-place']) await rm(`${path}${end}`, { force: true })
-    }
-    for (const file of [
-      `${path}.lock`,
-      ...['name', restoredEnding].map((end) => this.#pathOf(id, end) as string),
-    ])
-      await rm(file, { force: true })
+    if (this.#parts.folder === undefined) return
+    await deleteVaultFiles(this.#parts.folder, id)
     this.failures = new Map([...this.failures].filter(([failed]) => failed !== id))
   }
 
@@ -122,23 +114,18 @@ export class VaultFolder implements VaultCopies {
   /** Resolves with undefined if the file holds no copy. */
   async #open(id: string, heldName: string | undefined): Promise<VaultCopy | undefined> {
     const store = await this.#openStore(id)
-    let file: VaultFile | undefined
     try {
-      file = this.#parts.files.read(store)
+      const file = this.#parts.files.read(store)
       // Without a name, it is what a crash has left of a vault that was never complete.
       if (file === undefined && heldName !== undefined) throw vaultFault('its file is empty')
       if (file !== undefined && hexEncode(file.id) !== id)
         throw vaultFault('its file holds another vault')
-      if (file?.state === 'open')
-        return new VaultCopy(this.#parts, file, store, this.#restoreMark(id))
+      if (file !== undefined) return new VaultCopy(this.#parts, file, store, this.#restoreMark(id))
     } catch (error) {
       await store.close()
       throw error
     }
     await store.close()
-    if (file === undefined) return undefined
-    await this.#parts.takeOffer(file)
-    await this.remove(id)
     return undefined
   }
 

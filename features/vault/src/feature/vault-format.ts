@@ -1,7 +1,7 @@
 // The tables in the file of a vault.
 
 import { type DatabaseFormat, damagedChecksum, type Tables } from '@myelin/storage'
-import { migrations } from '../migrations/index.ts'
+import { migrations } from './migrations/index.ts'
 
 /** `note` is the journal, and `key_page` has the encrypted pages of the index of keys. */
 const schema = `

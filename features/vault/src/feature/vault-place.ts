@@ -9,12 +9,7 @@ export interface VaultPlace {
   hasAny(): boolean
   /** The 32 bytes that encrypt the keys of the vaults. The caller wipes them. */
   openKey(): Promise<Uint8Array>
-  copies(parts: VaultCopiesParts): VaultCopies
-}
-
-export interface VaultCopiesParts extends VaultCopyParts {
-  /** Takes an offer that an earlier version has stored as a database, which is deleted then. */
-  takeOffer(file: VaultFile): Promise<void>
+  copies(parts: VaultCopyParts): VaultCopies
 }
 
 /** Call the methods that return a promise one after the other. */

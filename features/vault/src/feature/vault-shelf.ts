@@ -12,7 +12,6 @@ import { vaultOfParcel } from '../sync/parcel.ts'
 import type { Vault } from '../vault.ts'
 import { soleOwnerText } from './names.ts'
 import type { VaultCopy, VaultCopyParts } from './vault-copy.ts'
-import type { VaultFile } from './vault-file.ts'
 import {
   ambiguousVault,
   holdersOf,
@@ -52,7 +51,7 @@ export class VaultShelf {
   constructor(parts: VaultShelfParts) {
     this.#parts = parts
     this.#offers = new VaultOffers({ ...parts, store: parts.home.store })
-    this.#folder = parts.place.copies({ ...parts, takeOffer: (file) => this.#takeOldOffer(file) })
+    this.#folder = parts.place.copies(parts)
   }
 
   /** By id. */
@@ -275,7 +274,7 @@ export class VaultShelf {
     const { agent, random, logger } = this.#parts
     const keys = new DataKeys([[1, random.fill(new Uint8Array(dataKeyBytes))]])
     const id = random.fill(new Uint8Array(vaultIdBytes))
-    const copy = await this.#folder.add({ id, name, founder: agent.id, state: 'open', keys }, true)
+    const copy = await this.#folder.add({ id, name, founder: agent.id, keys }, true)
     // The log of a vault begins with an entry that says nothing, because receipts need two.
     await copy.vault.found(encodePermits([]))
     logger.log('info', 'vault-created', { vault: copy.id, name, note: soleOwnerText })
@@ -289,18 +288,10 @@ export class VaultShelf {
     const origin = foundedBy === undefined ? { founder } : { founder: foundedBy, inviter: founder }
     const failure = this.#folder.failures.get(id)
     if (failure !== undefined) throw unavailableVault(id, failure)
-    const file = { id: hexDecode(id) as Uint8Array, name, ...origin, state: 'open', keys } as const
+    const file = { id: hexDecode(id) as Uint8Array, name, ...origin, keys } as const
     const copy = await this.#folder.add(file, this.#isFree(name))
     await this.#drop(this.#offered(id))
     return copy
-  }
-
-  async #takeOldOffer({ id: bytes, name, founder, keys }: VaultFile): Promise<void> {
-    const { peers, logger } = this.#parts
-    const id = hexEncode(bytes)
-    if (isVaultName(name) && !peers.isRemoved(founder) && !peers.isAnonymous(founder))
-      await this.#offers.keep({ id, name, founder, keys })
-    else logger.log('warn', 'vault-offer-refused', { from: founder, vault: id })
   }
 }
 

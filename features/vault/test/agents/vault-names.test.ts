@@ -101,6 +101,7 @@ test(
     }
     const alice = await homes.start(() => {
       dropNames(homes)
+      rmSync(join(homes.fileOf(offered.id), '../../myelin-format.json'))
       using database = new DatabaseSync(homes.fileOf(offered.id))
       database.exec(
         "UPDATE record SET value = CAST('invited' AS BLOB), checksum = NULL WHERE name = 'state'",

@@ -6,9 +6,7 @@ import type { Store } from '@myelin/base'
 import { refuseInFipsMode } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, type DocumentForm, parseAgentId, SharedDocument } from '@myelin/identity'
-import { certifiedKeyOf } from '@myelin/identity/x509'
 import { postQuantumPinsMax, replacedKeysMax } from '../home/limits.ts'
-import { storedChain } from './known-certificates.ts'
 
 export interface PostQuantumPin {
   readonly agent: AgentId
@@ -75,9 +73,7 @@ export class PostQuantumPins {
 
   /** Throws `NODE_HOME` if the pins are damaged, because going on without them would let forgers in. */
   static async open(store: Store): Promise<PostQuantumPins> {
-    const pins = new PostQuantumPins(await SharedDocument.open(store, postQuantumPinsForm))
-    await pins.#addDates(store)
-    return pins
+    return new PostQuantumPins(await SharedDocument.open(store, postQuantumPinsForm))
   }
 
   /** Forgetting older pins instead would let a crowd remove one. */
@@ -130,23 +126,6 @@ export class PostQuantumPins {
   watch(watcher: PinWatcher): Disposable {
     this.#watchers.add(watcher)
     return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) }
-  }
-
-  /** An earlier version stored pins without a date, but it kept the last certificate of each peer. */
-  async #addDates(store: Store): Promise<void> {
-    const isUndated = (pin?: PostQuantumPin): boolean =>
-      pin?.source === 'certificate' && pin.certifiedMs === undefined
-    const dated: PostQuantumPin[] = []
-    for (const pin of this.list().filter(isUndated)) {
-      const [leaf] = await storedChain(store, pin.agent)
-      const isNamed = leaf !== undefined && certifiedKeyOf([leaf])?.key === pin.key
-      dated.push({ ...pin, certifiedMs: isNamed ? leaf.notBeforeMs : 0 })
-    }
-    if (dated.length === 0) return
-    this.refresh()
-    const unchanged = dated.filter(({ agent }) => isUndated(this.get(agent)))
-    // An agent also starts on a disk that is full.
-    await Promise.allSettled(unchanged.map((pin) => this.#document.put(pin.agent, pin)))
   }
 
   #tell(agent: AgentId, isOurs: boolean): void {

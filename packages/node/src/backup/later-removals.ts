@@ -19,7 +19,8 @@ import { readDatabaseCopy } from '@myelin/storage'
 import { postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
-import { HomeDatabase, homeDatabaseName, storedEntries } from '../home/home-database.ts'
+import { homeStore } from '../home/home.ts'
+import { homeDatabaseName, storedEntries } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
 import {
   carryOverDistrust,
@@ -36,9 +37,8 @@ export async function carryOverRemovals(folder: string, original: string): Promi
     throw backupError(`${message}; name the original home, or restore without --after`, cause)
   })
   await using opened = new AsyncDisposableStack()
-  const database = HomeDatabase.open(folder)
-  opened.defer(() => database?.close())
-  const store = { ...fileStore(folder), ...(database && { share: database.share.bind(database) }) }
+  const { store, close } = homeStore(folder)
+  opened.defer(close)
   const changed = new Set<string>()
   const homes: Comparison = { store, original: fileStore(original), changed, doubts: [] }
   await carryOverTrust(homes, trusted)

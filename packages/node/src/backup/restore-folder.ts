@@ -9,13 +9,15 @@ import { DatabaseSync } from 'node:sqlite'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
 import { type RestoreHold, restoreHold } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
+import { homeStore } from '../home/home.ts'
 import { homeDatabaseName } from '../home/home-database.ts'
 import { refuseDeepHome } from '../home/home-place.ts'
+import { homeVersion, migrateOwnFiles, readHomeVersion } from '../home/home-version.ts'
 import {
   type BackupManifest,
   backupError,
@@ -193,6 +195,7 @@ async function renewHomes(
     const names = paths.flatMap((path) => (path.startsWith(home) ? [path.slice(home.length)] : []))
     const where = home === '' ? '' : `In the home ${resolve(options.folder, home)}: `
     await mkdir(folder, { recursive: true, mode: 0o700 })
+    if (kind === 'agent') await migrateRestored(folder)
     await renewOwnStores(folder, { clock, random })
     const original = await originalOf(folder, home, options.after)
     const carried = original === undefined ? undefined : await carryOver(kind, folder, original)
@@ -252,6 +255,16 @@ async function originalOf(
   if (home !== '') return isSame && existsSync(original) ? original : undefined
   if (isSame) return original
   throw backupError(`${after} is the home of another agent; name the original with --after`)
+}
+
+/** The features convert their stores at the first start, because they need the keys of the home. */
+async function migrateRestored(folder: string): Promise<void> {
+  const found = await readHomeVersion(fileStore(folder), 'the saved home')
+  if (found === homeVersion) return
+  await using opened = new AsyncDisposableStack()
+  const { store, close } = homeStore(folder)
+  opened.defer(close)
+  await migrateOwnFiles(store, found)
 }
 
 async function renewOwnStores(

@@ -76,6 +76,11 @@ export class FeatureRunner implements AgentFeatures {
     await this.slotOf(feature).end()
   }
 
+  /** Converts the stores of a home that has the version `found`. */
+  async migrate(found: number): Promise<void> {
+    for (const { feature, host } of this.#slots) await feature.migrate?.(host as never, found)
+  }
+
   /** Adds the members of the features to the agent. Throws `NODE_FEATURE` for a name that is taken. */
   async attach(agent: { readonly network: object; readonly topics: object }): Promise<void> {
     const { types, mailbox, hiding } = this.#host.fabric

@@ -47,6 +47,7 @@ const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   completions: true,
   dashboard: true,
   dashboardView: true,
+  migrate: true,
 }
 const storeKeys: Readonly<Record<keyof FeatureStore, true>> = {
   path: true,

@@ -10,7 +10,7 @@ import { givingWay, sharedBy } from './name-conflicts.ts'
 
 /** What belongs to the agent itself. */
 export const ownStores: RegExp =
-  /^(?:myelin-(?:(?:requirements|topics)\.json|certificate-\w+|\w+-token)|(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|revocation-lists|restore-holds|restored-settings|tpm)(?:$|\/)/i
+  /^(?:myelin-(?:(?:format|requirements|topics)\.json|certificate-\w+|\w+-token)|(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|revocation-lists|restore-holds|restored-settings|tpm)(?:$|\/)/i
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
 
 /** The built-in features that have run under a FIPS provider. The mode refuses all others. */

@@ -29,8 +29,8 @@ import {
   requireInPlace,
   syncInThread,
 } from '@myelin/storage'
-import { migrateHome } from '../migrations/index.ts'
 import { HomeEntries } from './home-entries.ts'
+import { addHomeChecksums } from './migrations/checksums.ts'
 
 export const homeDatabaseName = 'home.db'
 const busyMs = 10_000
@@ -85,7 +85,7 @@ export class HomeDatabase {
         pragmas,
         busyMs,
       })
-      migrateHome(database)
+      addHomeChecksums(database)
       return new HomeDatabase(folder, database, openSync(`${path}-wal`, 'r+'))
     } catch (cause) {
       database?.[Symbol.dispose]()
@@ -99,7 +99,7 @@ export class HomeDatabase {
     }
   }
 
-  /** The entries of a document. If earlier versions have stored it as a file in the home, it is imported. */
+  /** The entries of a document. A home that had no database has it as a file, which is imported. */
   share(document: string, read: DocumentReader): SharedEntries {
     this.#takeOver(document, read)
     return new HomeEntries(document, {

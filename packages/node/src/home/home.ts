@@ -13,6 +13,7 @@ import type { HttpRules } from '@myelin/transport/http'
 import { type AgentKeyPlace, checkKeyPermissions, openAgentKeys } from './agent-keys.ts'
 import { HomeDatabase } from './home-database.ts'
 import { refuseAgentFolder, refuseDeepHome } from './home-place.ts'
+import { homeVersion, migrateOwnFiles, readHomeVersion, writeHomeVersion } from './home-version.ts'
 
 export interface HomeOptions {
   /** The folder. Undefined keeps everything in memory. */
@@ -34,6 +35,8 @@ export interface Home {
   readonly tokens: JoinTokenBook
   /** True if the keys have just been created. */
   readonly isNew: boolean
+  /** The version of the format that it had when it was opened. @internal */
+  readonly version: number
   /** Closes the connection to the provider of the identity key. May be called more than once. */
   releaseKeys(): Promise<void>
   /** Closes the home, and resolves when all changes are durable. May be called more than once. */
@@ -49,28 +52,35 @@ export async function openHome(options: HomeOptions): Promise<Home> {
     await refuseForeignWriters(resolve(path))
     await checkKeyPermissions(resolve(path))
   }
+  const files = options.store ?? (path === undefined ? memoryStore() : fileStore(resolve(path)))
+  // This comes before anything that changes the home.
+  const stored = await readHomeVersion(files, path && resolve(path))
   const { store, close } =
     options.store !== undefined || path === undefined
-      ? { store: options.store ?? memoryStore(), close: async () => {} }
+      ? { store: files, close: async () => {} }
       : homeStore(resolve(path))
   await using opened = new AsyncDisposableStack()
   opened.defer(close)
   const found = await openAgentKeys({ store, passphrase, random, place, http })
   const { keys, isNew, close: releaseKeys } = found
   opened.defer(releaseKeys)
+  const version = isNew ? homeVersion : stored
+  if (version > stored) await writeHomeVersion(store)
+  await migrateOwnFiles(store, version)
   const [trust, tokens] = [
     await TrustStore.open(store, systemClock),
     await JoinTokenBook.open(store),
   ]
   const open = opened.move()
-  return { store, keys, trust, tokens, isNew, releaseKeys, close: () => open.disposeAsync() }
+  const closeAll = (): Promise<void> => open.disposeAsync()
+  return { store, keys, trust, tokens, isNew, version, releaseKeys, close: closeAll }
 }
 
 /** The files of a home, and the documents that several processes change. */
-function homeStore(folder: string): { readonly store: Store; close(): Promise<void> } {
+export function homeStore(folder: string): { readonly store: Store; close(): Promise<void> } {
   const files = fileStore(folder)
   const database = HomeDatabase.open(folder)
-  // Complete documents, as an earlier version wrote them. The home then belongs to one process.
+  // Each document is a file of its own. The home then belongs to one process.
   if (database === undefined) return { store: files, close: async () => {} }
   const share: Store['share'] = (document, read) => database.share(document, read)
   return { store: { ...files, share }, close: () => database.close() }

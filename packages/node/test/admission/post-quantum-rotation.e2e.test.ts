@@ -1,9 +1,10 @@
 // An authority replaces the post-quantum key of an agent at peers that have pinned the old one.
 
 import assert from 'node:assert/strict'
-import { mkdtempDisposable } from 'node:fs/promises'
+import { mkdtempDisposable, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
 import { memoryStore, systemRandom as random, systemClock } from '@myelin/base/system'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
@@ -11,7 +12,13 @@ import { noonClock } from '@myelin/fixtures/certificates/issuing-authority'
 import { agentRequest } from '@myelin/fixtures/certificates/test-authority'
 import { AgentKeys, saveAgentKeys } from '@myelin/identity'
 import { encodeAgentBinding, encodePem, postQuantumName } from '@myelin/identity/x509'
-import { createAgent, type NodeAgent, startAgentWorkers } from '@myelin/node'
+import {
+  createAgent,
+  type NodeAgent,
+  restoreFolder,
+  saveFolder,
+  startAgentWorkers,
+} from '@myelin/node'
 import { credentialsOf } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
 
@@ -72,6 +79,7 @@ for (const isDated of [true, false])
       if (!isDated)
         await pinsOf(bob).put({ agent: keys.agent, key: old.key, source: 'certificate' })
     }
+    if (!isDated) await rm(join(at.options.home, 'myelin-format.json'))
     {
       await using bob = await createAgent(at.options)
       await assert.rejects(older.meet(bob), refusal)
@@ -137,4 +145,22 @@ test('a pin that one worker replaces holds for the others, and in the home', asy
   }
   await using bob = await createAgent(at.options)
   assert.equal(pinsOf(bob).get(keys.agent)?.key, next.key)
+})
+
+test('a restore gives the pin of an earlier home the date of its certificate', async () => {
+  await using at = await scene()
+  const { home } = at.options
+  const pin = await (async () => {
+    await using bob = await createAgent(at.options)
+    await (await at.alice()).meet(bob)
+    const met = pinsOf(bob).get(keys.agent) ?? assert.fail()
+    await pinsOf(bob).put({ agent: met.agent, key: met.key, source: 'certificate' })
+    return met
+  })()
+  await rm(join(home, 'myelin-format.json'))
+  await saveFolder({ folder: home, target: `${home}-saved` })
+  await restoreFolder({ from: `${home}-saved`, folder: `${home}-restored` })
+  using database = new DatabaseSync(join(`${home}-restored`, 'home.db'))
+  const sql = "SELECT text FROM entry WHERE document = 'post-quantum-pins.json'"
+  assert.deepEqual(JSON.parse(String(database.prepare(sql).get()?.text)), [pin])
 })

@@ -3,7 +3,7 @@
 
 import { addChecksums, type Tables } from '@myelin/storage'
 
-export function migrateHome(database: Tables): void {
+export function addHomeChecksums(database: Tables): void {
   const isDone = (): boolean =>
     database.rows("SELECT 1 FROM pragma_table_info('entry') WHERE name = 'checksum'").length > 0
   if (isDone()) return

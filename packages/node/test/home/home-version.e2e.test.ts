@@ -1,0 +1,76 @@
+// A home has one version. An agent raises an earlier one, and leaves a later one alone.
+
+import assert from 'node:assert/strict'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { memoryStore } from '@myelin/base/system'
+import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
+import { migrateHome, readHomeVersion } from '../../src/home/home-version.ts'
+
+async function usedHome() {
+  const folder = await mkdtempDisposable(join(tmpdir(), 'myelin-home-version-'))
+  const home = join(folder.path, 'home')
+  await (await createAgent({ home })).close()
+  return Object.assign(folder, { home, file: join(home, 'myelin-format.json') })
+}
+
+const filesOf = (home: string) =>
+  readdirSync(home, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => [name, readFileSync(join(parentPath, name))])
+
+test('a new home has the version, and an earlier one gets it at its first start', async () => {
+  await using at = await usedHome()
+  assert.deepEqual(JSON.parse(readFileSync(at.file, 'utf8')), { version: 2 })
+  rmSync(at.file)
+  await (await createAgent({ home: at.home })).close()
+  assert.deepEqual(JSON.parse(readFileSync(at.file, 'utf8')), { version: 2 })
+})
+
+test('a later home is neither changed nor restored', async () => {
+  await using at = await usedHome()
+  writeFileSync(at.file, '{ "version": 3 }')
+  const before = filesOf(at.home)
+  const message = /has format 3, which a newer Myelin has written/
+  await assert.rejects(createAgent({ home: at.home }), { code: 'NODE_HOME', message })
+  assert.deepEqual(filesOf(at.home), before)
+  const [target, folder] = [join(at.path, 'saved'), join(at.path, 'restored')]
+  await saveFolder({ folder: at.home, target })
+  await assert.rejects(restoreFolder({ from: target, folder }), { message })
+  assert.equal(existsSync(folder), false)
+})
+
+test('a damaged version is named, and is not taken for the first', async () => {
+  await using at = await usedHome()
+  for (const text of ['', 'null', '{}', '{"version":"2"}', '{"version":0}']) {
+    writeFileSync(at.file, text)
+    await assert.rejects(createAgent({ home: at.home }), /myelin-format.json in .* is damaged/)
+  }
+})
+
+test('a conversion that fails is repeated, and one that has passed is not', async () => {
+  const store = memoryStore()
+  const found: number[] = []
+  const start = async (error?: Error) =>
+    migrateHome({ store, version: await readHomeVersion(store) }, undefined, async (version) => {
+      found.push(version)
+      if (error) throw error
+    })
+  await assert.rejects(start(new Error('no room')), /no room/)
+  await start()
+  await start()
+  assert.deepEqual(found, [1, 1])
+})
+
+test('an earlier home that cannot be written starts', async () => {
+  const store = memoryStore()
+  await (await createAgent({ store })).close()
+  await store.delete('myelin-format.json')
+  const put = (key: string, bytes: Uint8Array) =>
+    key === 'myelin-format.json' ? Promise.reject(new Error('EROFS')) : store.put(key, bytes)
+  await (await createAgent({ store: { ...store, put } })).close()
+  assert.equal(await readHomeVersion(store), 1)
+})
