@@ -22,7 +22,7 @@ import { clientConfig } from './epochs/client-config.ts'
 import { checkOptions, GroupError } from './errors.ts'
 import { FrameDispatcher, type PendingEntry } from './frame-dispatcher.ts'
 import { type Group, internals } from './group.ts'
-import { type Book, readBook, writeBook } from './group-book.ts'
+import { type Registry, readRegistry, writeRegistry } from './group-registry.ts'
 import { defaultSuite, GroupShelf } from './group-shelf.ts'
 import type { GroupsEvent, GroupsFault } from './groups-event.ts'
 import type { Invitation } from './joining/invitation.ts'
@@ -53,13 +53,13 @@ export class Groups implements AsyncDisposable {
   readonly #entering = new Map<string, PendingEntry>()
   readonly #listeners: Listeners<GroupsEvent>
 
-  /** The book is not written before all groups are open, because it lists them. */
+  /** The registry is not written before all groups are open, because it lists them. */
   #isLoaded = false
   #isDirty = false
 
   private constructor(
     parts: GroupParts,
-    { keys, ...invitations }: Omit<Book, 'groups'>,
+    { keys, ...invitations }: Omit<Registry, 'groups'>,
     registry: RenewalRegistry,
   ) {
     this.#parts = parts
@@ -116,9 +116,13 @@ export class Groups implements AsyncDisposable {
 
   /** Opens all groups of a store. */
   static async open(parts: GroupParts): Promise<Groups> {
-    const book = await readBook(parts.store, parts.logger)
-    const groups = new Groups(parts, book, await RenewalRegistry.open(parts.store, parts.logger))
-    for (const [id] of book.groups) await groups.#shelf.load(id)
+    const registry = await readRegistry(parts)
+    const groups = new Groups(
+      parts,
+      registry,
+      await RenewalRegistry.open(parts.store, parts.logger),
+    )
+    for (const [id] of registry.groups) await groups.#shelf.load(id)
     groups.#isLoaded = true
     for (const group of groups.list()) await group.keep()
     for (const group of groups.list()) groups.#succession.resume(group)
@@ -355,7 +359,7 @@ export class Groups implements AsyncDisposable {
     this.#isDirty = !this.#isLoaded
     if (this.#isDirty) return
     const expired = this.#openKeys.sweep()
-    await writeBook(this.#parts.store, {
+    await writeRegistry(this.#parts.store, {
       ...this.#invitations.records,
       groups: this.list().map(({ id, suite }) => [id, suite]),
       keys: this.#openKeys.records,

@@ -7,6 +7,7 @@ import { deliver } from '@myelin/fixtures/groups/liar'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
 import { Resender } from '../src/delivery/resender.ts'
 import { groupLines } from '../src/feature/group-health.ts'
+import { registryKey } from '../src/group-registry.ts'
 import { copiesMax, seenMessagesMax, unconfirmedMs } from '../src/limits.ts'
 import { frameKinds } from '../src/messages/frame.ts'
 
@@ -254,9 +255,15 @@ for (const version of ['this', 'an earlier'])
     await room.intercept(() => room.pass(1_500))
     const key = [...carol.records.keys()].find((name) => name.includes('/seen/')) as string
     const record = (i: number) => new ByteWriter().u53(i).u8(0).u53(1).finish()
-    for (let i = 2; i <= seenMessagesMax; i += 1)
-      carol.records.set(key.replace(sent, `${i}`), version === 'this' ? record(i) : bytes(''))
-    if (version !== 'this') carol.records.delete(key)
+    if (version === 'this')
+      for (let i = 2; i <= seenMessagesMax; i += 1)
+        carol.records.set(key.replace(sent, `${i}`), record(i))
+    else {
+      for (let i = 1; i <= seenMessagesMax; i += 1) carol.records.set(`${id}/seen/${i}`, bytes(''))
+      carol.records.delete(key)
+      const list = JSON.parse(Buffer.from(carol.records.get(registryKey) ?? '').toString())
+      carol.records.set(registryKey, bytes(JSON.stringify({ ...list, format: undefined })))
+    }
     await room.restart(carol)
     await say(alice, 'newest')
     await room.settle()

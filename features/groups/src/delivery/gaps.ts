@@ -42,9 +42,7 @@ export class Gaps {
     this.#group = id
     this.#records = records
     this.#tell = tell
-    // 0.4.0 has stored a gap `abandoned` for each loop that was left.
-    const isGap = ({ atMs, reason }: GroupGap) => atMs >= 0 && String(reason) !== 'abandoned'
-    const read = () => documentOf<GroupGap[]>(loaded, 'gaps')?.filter(isGap)
+    const read = () => documentOf<GroupGap[]>(loaded, 'gaps')?.filter(({ atMs }) => atMs >= 0)
     this.#all = records.decoded(loaded, 'gaps', read) ?? []
     this.#written = this.#all
   }

@@ -2,7 +2,8 @@
 //
 //   seen/ID-FROM     u64 order · u8 1 if refused · u64 sent, ms
 //   forgotten/FROM   u64 the latest time of sending among the ids that have made room
-//   forgotten/any    the same for the ids of earlier versions, which stored no time
+//
+// FROM is `any` where the sender is not known.
 
 import { ByteReader, ByteWriter } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -16,7 +17,7 @@ export type Verdict = 'stored' | 'refused'
 interface Seen {
   readonly order: number
   readonly verdict: Verdict
-  readonly sentMs: number | undefined
+  readonly sentMs: number
 }
 
 const anySender = 'any'
@@ -27,8 +28,6 @@ export class SeenMessages {
   readonly #seen: Map<string, Seen>
   /** By sender, each by its own clock. */
   readonly #forgottenMs = new Map<string, number>()
-  /** What an earlier version has received was sent before this time. */
-  readonly #upgradedMs: number
   #order: number
 
   constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>) {
@@ -42,9 +41,6 @@ export class SeenMessages {
     for (const [name, bytes] of loaded)
       if (name.startsWith('forgotten/'))
         this.#forgottenMs.set(name.slice(10), new ByteReader(bytes).u53())
-    this.#upgradedMs = this.#forgottenMs.get(anySender) ?? Math.floor(work.clock.wallMs())
-    if (seen.length >= seenMessagesMax && seen[0]?.[1].sentMs === undefined)
-      this.#forgottenMs.set(anySender, this.#upgradedMs)
   }
 
   /** Whether a message without a verdict may have arrived all the same. */
@@ -53,8 +49,8 @@ export class SeenMessages {
   }
 
   verdictOn(from: AgentId, id: string): Verdict | undefined {
-    // Otherwise a member could use up the id of another's message. Earlier versions stored it alone.
-    return (this.#seen.get(`${id}-${from}`) ?? this.#seen.get(id))?.verdict
+    // The key has the sender, or a member could use up the id of another's message.
+    return (this.#seen.get(`${id}-${from}`) ?? this.#seen.get(`${id}-${anySender}`))?.verdict
   }
 
   add({ from, id, sentMs }: GroupMessage, verdict: Verdict, changes: Changes): void {
@@ -63,16 +59,15 @@ export class SeenMessages {
     this.#seen.set(`${id}-${from}`, seen)
     this.#records.bytes(`seen/${id}-${from}`, encode(seen), changes)
     if (this.#seen.size <= seenMessagesMax) return
-    const [oldest = ''] = this.#seen.keys()
-    this.#forget(oldest, changes)
+    const [oldest] = this.#seen
+    if (oldest !== undefined) this.#forget(oldest, changes)
   }
 
-  #forget(key: string, changes: Changes): void {
-    const sentMs = this.#seen.get(key)?.sentMs
+  #forget([key, { sentMs }]: readonly [string, Seen], changes: Changes): void {
     this.#seen.delete(key)
     this.#records.bytes(`seen/${key}`, undefined, changes)
-    const sender = sentMs === undefined ? anySender : key.slice(key.indexOf('-') + 1)
-    const latestMs = Math.max(sentMs ?? this.#upgradedMs, this.#forgottenMs.get(sender) ?? 0)
+    const sender = key.slice(key.indexOf('-') + 1)
+    const latestMs = Math.max(sentMs, this.#forgottenMs.get(sender) ?? 0)
     this.#forgottenMs.set(sender, latestMs)
     this.#records.bytes(`forgotten/${sender}`, new ByteWriter(8).u53(latestMs).finish(), changes)
     // Former members must not fill the store.
@@ -83,7 +78,7 @@ export class SeenMessages {
   }
 }
 
-function encode({ order, verdict, sentMs = 0 }: Seen): Uint8Array {
+function encode({ order, verdict, sentMs }: Seen): Uint8Array {
   return new ByteWriter(17)
     .u53(order)
     .u8(Number(verdict === 'refused'))
@@ -91,11 +86,9 @@ function encode({ order, verdict, sentMs = 0 }: Seen): Uint8Array {
     .finish()
 }
 
-/** The records of earlier versions are empty, so they count as the oldest. */
 function decode(bytes: Uint8Array): Seen {
   const reader = new ByteReader(bytes)
   const order = reader.u53()
   const verdict = reader.u8() === 1 ? 'refused' : 'stored'
-  const sentMs = reader.u53()
-  return { order, verdict, sentMs: reader.isValid ? sentMs : undefined }
+  return { order, verdict, sentMs: reader.u53() }
 }

@@ -97,9 +97,9 @@ export function encodeChange(change: Change, order: number): Uint8Array {
   return utf8Encode(JSON.stringify({ ...plain, order }))
 }
 
-/** Throws if the record is damaged. Records of earlier versions have no order. */
+/** Throws if the record is damaged. */
 export function decodeChange(bytes: Uint8Array): { change: Change; order: number } {
-  const { order = 0, ...rest } = JSON.parse(utf8Decode(bytes) ?? '') as { order?: number }
+  const { order, ...rest } = JSON.parse(utf8Decode(bytes) ?? '') as { order: number }
   const plain = rest as Change & { keyPackages?: string[] }
   if (!['add', 'remove', 'charter', 'update'].includes(plain.kind)) throw new TypeError('no change')
   if (plain.kind !== 'add') return { change: plain, order }

@@ -10,8 +10,8 @@ import { existsSync } from 'node:fs'
 import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { checksumOf, Database, DatabasePlace, requireRoom } from '@myelin/storage'
+import { migrations } from '../migrations/index.ts'
 import type { GroupStore } from '../ports.ts'
-import { migrations } from './migrations/index.ts'
 
 const schema = `
   CREATE TABLE records (key TEXT PRIMARY KEY, value BLOB NOT NULL, checksum INTEGER) STRICT, WITHOUT ROWID;

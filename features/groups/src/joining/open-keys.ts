@@ -28,8 +28,7 @@ export interface KeysRecord {
   readonly inviter: AgentId
   readonly joinedMs?: number | undefined
   readonly welcomes?: readonly string[] | undefined
-  /** Missing in records of older versions. The time of reading is used for those. */
-  readonly madeMs?: number | undefined
+  readonly madeMs: number
   readonly keyPackage: string
   readonly init: string
   readonly leaf: string
@@ -37,7 +36,7 @@ export interface KeysRecord {
 
 export class OpenKeysBook {
   readonly #clock: Clock
-  readonly #open = new Map<string, OpenKeys>()
+  readonly #open = new Map<string, OpenKeys & { readonly madeMs: number }>()
 
   constructor(
     clock: Clock,

@@ -2,24 +2,28 @@
 // with which others may add this agent. Damaged entries are left out, and the record as it was is
 // set aside.
 
-import { hexDecode, type Logger, utf8Decode, utf8Encode } from '@myelin/base'
+import { hexDecode, utf8Decode, utf8Encode } from '@myelin/base'
 import { parseAgentId } from '@myelin/identity'
+import { GroupError } from './errors.ts'
 import { agentSuites } from './group-shelf.ts'
 import type { InvitationRecords } from './joining/invitation-book.ts'
 import type { KeysRecord } from './joining/open-keys.ts'
-import type { GroupStore } from './ports.ts'
+import type { GroupParts, GroupStore } from './ports.ts'
 import { asidePrefix } from './storage/group-records.ts'
 
-export interface Book extends InvitationRecords {
+export interface Registry extends InvitationRecords {
   readonly groups: readonly (readonly [id: string, suite: number])[]
   readonly keys: readonly KeysRecord[]
 }
 
+type RegistryParts = Pick<GroupParts, 'store' | 'logger' | 'clock'>
 type Fields = Readonly<Record<string, unknown>>
 
-const key = 'book'
+export const registryKey = 'book'
+/** Of all records. A list without one has format 1. */
+const format = 2
 
-const isSound: { readonly [List in keyof Book]: (entry: Fields) => boolean } = {
+const isSound: { readonly [List in keyof Registry]: (entry: Fields) => boolean } = {
   groups: (entry) => Array.isArray(entry) && isGroupId(entry[0]),
   invited: (entry) => Array.isArray(entry) && areTexts(entry[0]) && Number.isFinite(entry[1]),
   invitations: ({ group, from, name, text, suite, members, expiresMs }) =>
@@ -32,37 +36,60 @@ const isSound: { readonly [List in keyof Book]: (entry: Fields) => boolean } = {
     Array.isArray(welcomes),
 }
 
-export async function readBook(store: GroupStore, logger: Logger): Promise<Book> {
-  const bytes = new Map(await store.read(key)).get(key)
-  const stored = parse(bytes)
+/** Converts the records of an earlier format. Throws `GROUP_STATE` for a later one. */
+export async function readRegistry(parts: RegistryParts): Promise<Registry> {
+  const { store, logger } = parts
+  const bytes = new Map(await store.read(registryKey)).get(registryKey)
+  const stored = await migrated(parse(bytes), parts)
   let isDamaged = false
-  const listOf = <List extends keyof Book>(name: List): Book[List] => {
+  const listOf = <List extends keyof Registry>(name: List): Registry[List] => {
     const list: unknown = stored[name]
     const sound = Array.isArray(list) ? list.filter((entry) => entry && isSound[name](entry)) : []
     isDamaged ||= !Array.isArray(list) || sound.length < list.length
     return sound
   }
-  const book = {
+  const registry = {
     groups: listOf('groups'),
     keys: listOf('keys'),
     invitations: listOf('invitations'),
     invited: listOf('invited'),
   }
-  if (!isDamaged) return book
+  if (!isDamaged) return registry
   // The groups themselves say that they exist. Their suite is read from their state.
   const groups = (await store.read('')).flatMap(([name]) => {
     const [id = '', record] = name.split('/')
     return isGroupId(id) && record === 'epochs' ? [[id, 0] as const] : []
   })
   if (bytes !== undefined) {
-    logger.log('warn', 'group-record-set-aside', { record: key })
-    await store.write(new Map([[`${asidePrefix}${key}`, bytes]]))
+    logger.log('warn', 'group-record-set-aside', { record: registryKey })
+    await store.write(new Map([[`${asidePrefix}${registryKey}`, bytes]]))
   }
-  return { ...book, groups }
+  return { ...registry, groups }
 }
 
-export async function writeBook(store: GroupStore, book: Book): Promise<void> {
-  await store.write(new Map([[key, utf8Encode(JSON.stringify(book))]]))
+export async function writeRegistry(store: GroupStore, registry: Registry): Promise<void> {
+  await store.write(new Map([[registryKey, encode(registry)]]))
+}
+
+async function migrated(stored: Fields, { store, clock }: RegistryParts): Promise<Fields> {
+  if (stored.format === format) return stored
+  if (Number(stored.format) > format) {
+    const message = `the groups have format ${stored.format}, which a newer Myelin has written; upgrade Myelin`
+    throw new GroupError('GROUP_STATE', message)
+  }
+  const records = await store.read('')
+  if (records.length === 0) return stored
+  const { listToFormat2, recordsToFormat2 } = await import('./migrations/records.ts')
+  const nowMs = Math.floor(clock.wallMs())
+  const list = listToFormat2(stored, nowMs) as Fields
+  const changes = recordsToFormat2(records, nowMs)
+  // A damaged list is set aside as it is.
+  await store.write(Array.isArray(list.groups) ? changes.set(registryKey, encode(list)) : changes)
+  return list
+}
+
+function encode(list: object): Uint8Array {
+  return utf8Encode(JSON.stringify({ ...list, format }))
 }
 
 function parse(bytes: Uint8Array | undefined): Fields {
