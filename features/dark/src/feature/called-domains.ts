@@ -78,7 +78,7 @@ export class CalledDomains implements AsyncDisposable {
     const names = await CalledNames.open({ ...host, isNeeded })
     const called = new CalledDomains(host, names, network)
     for (const agent of names.agents) called.#pin(agent)
-    // Version 0.3 has stored only the addresses of trusted domains.
+    // However the address was learned, a peer that has no other one is a domain.
     for (const agent of core.rememberedPeers())
       if (core.rememberedAddresses(agent).join() === darkAddress(agent)) called.#add(agent)
     fabric.findBy((target) => called.#find(target))

@@ -1,11 +1,6 @@
 // The stored account of a worker: `uses` are those of its ledger.
-//
-// Version 1 has no hash, and has the noise of a whole sum where the members shared it. It does not say how many they
-// were, so such a use counts as the smallest share that a member can have had.
 
 import type { Store } from '@myelin/base'
-import { aggregationMembersMax } from '../limits.ts'
-import { quorumOf } from '../quorum.ts'
 import { type AccountFields, type AccountFormat, loadAccount, saveAccount } from './account-file.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './ledger.ts'
 
@@ -13,13 +8,12 @@ const version = 2
 const gaussianFields = ['rate', 'noise', 'steps']
 const skellamFields = ['scale', 'values', 'noise', 'steps']
 
-const format: AccountFormat<readonly PrivacyUse[]> = {
+const format: AccountFormat<{ readonly version: number; readonly uses: readonly PrivacyUse[] }> = {
   key: 'privacy-account.json',
   mend: 'restore it, or delete it to let this worker begin with the whole budget again',
   read: ({ version: found, uses }, isWhole) => {
     if (!Array.isArray(uses) || !uses.every(isUse)) return undefined
-    if (found === 1) return uses.map(withSmallestShare)
-    return found === version && isWhole ? uses : undefined
+    return found === 1 || (found === version && isWhole) ? { version: found, uses } : undefined
   },
 }
 
@@ -32,7 +26,11 @@ export async function loadUses(
   store: Store,
   budget: PrivacyBudget,
 ): Promise<readonly PrivacyUse[] | undefined> {
-  const { account, epsilonMin = 0 } = (await loadAccount(store, format)) ?? {}
+  const { account: stored, epsilonMin = 0 } = (await loadAccount(store, format)) ?? {}
+  const account =
+    stored?.version === 1
+      ? stored.uses.map((await import('../migrations/worker-uses.ts')).useToVersion2)
+      : stored?.uses
   if (epsilonMin === 0) return account
   const uses = account ?? []
   const last = uses.at(-1)
@@ -60,9 +58,4 @@ function isUse(use: AccountFields): boolean {
   const fields = 'scale' in use ? skellamFields : gaussianFields
   const arePositive = fields.every((name) => Number.isFinite(use[name]) && Number(use[name]) > 0)
   return arePositive && !(Number(use.rate) > 1)
-}
-
-function withSmallestShare(use: PrivacyUse): PrivacyUse {
-  if (!('scale' in use)) return use
-  return { ...use, noise: use.noise / Math.sqrt(quorumOf(aggregationMembersMax)) }
 }

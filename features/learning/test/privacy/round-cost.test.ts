@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { defaultPlan, noiseFor, roundCost } from '@myelin/learning'
 import { accountPath } from '../../src/digits/swarm-budget.ts'
-import { keepingEarlierNoise } from '../../src/feature/swarm/earlier-noise.ts'
+import { keepingEarlierNoise } from '../../src/feature/migrations/earlier-noise.ts'
 
 const even = { ...defaultPlan, workers: 2, rounds: 1, epochs: 1, examples: 200, batchSize: 100 }
 
