@@ -17,6 +17,7 @@ import {
   damage,
   damagedChecksum,
   matchesChecksum,
+  moveAside,
   type Row,
   type Tables,
 } from '@myelin/storage'
@@ -135,10 +136,8 @@ function mailsOf(body: unknown): readonly Mail[] | undefined {
 
 function move(database: Database, row: BadRow, random: Random): void {
   const { table, key } = row
-  const from = `FROM ${table} WHERE ${keys[table].map((name) => `${name} = ?`).join(' AND ')}`
-  const values = key.map(BigInt)
-  database.run(`INSERT INTO aside (place, mail) SELECT ?, mail ${from}`, [nameOf(row), ...values])
-  database.run(`DELETE ${from}`, values)
+  const values = Object.fromEntries(keys[table].map((name, at) => [name, BigInt(key[at] ?? 0)]))
+  moveAside(database, { table, key: values, into: 'aside', more: { place: nameOf(row) } })
   if (table === 'outbox') fillGap(database, key.map(Number) as [number, number], random)
 }
 

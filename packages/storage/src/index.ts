@@ -1,4 +1,5 @@
 /** SQLite files as Myelin keeps them. Every store of every package opens its file here. */
+export { copyAside, moveAside } from './aside.ts'
 export { addChecksums, checksumOf, damagedChecksum, matchesChecksum } from './checksums.ts'
 export { Database, type DatabaseOptions, type Statement } from './database.ts'
 export { readDatabaseCopy } from './database-copy.ts'
@@ -10,6 +11,7 @@ export { connectForReading, findDamage, isInUse } from './inspection.ts'
 export { lockBeside, lockDatabase } from './locks.ts'
 export { syncInThread } from './log-file.ts'
 export { leaveMark, readMark } from './place-mark.ts'
+export { Reopener } from './reopener.ts'
 export {
   hasLosses,
   type Repair,

@@ -5,7 +5,7 @@
 import { StreamResponse, Task, TaskPushNotificationConfig } from '@a2a-js/sdk'
 import { describeError, type Logger, silentLogger } from '@myelin/base'
 import { GatewayError } from '@myelin/gateway'
-import { checksumOf, Database, matchesChecksum } from '@myelin/storage'
+import { checksumOf, Database, matchesChecksum, moveAside } from '@myelin/storage'
 import { lockWaitMs, pageBytesMax } from '../limits.ts'
 import { migrations } from '../migrations/index.ts'
 import { openStates, type TaskEvent, terminalStates } from './task-events.ts'
@@ -76,9 +76,6 @@ export interface TaskPage {
 
 /** The tables with rows of a task, and the columns that name it. */
 const taskColumns = { task: 'id', event: 'task', hook: 'task', mark: 'task' } as const
-
-const columnsOf =
-  "SELECT group_concat(name) AS names FROM pragma_table_info(?) WHERE name != 'checksum'"
 
 export class TaskDatabase implements Disposable {
   readonly #database: Database
@@ -279,17 +276,8 @@ export class TaskDatabase implements Disposable {
       return read()
     } catch (error) {
       this.#database.transaction(() => {
-        for (const [table, column] of Object.entries(taskColumns)) {
-          const { names } = this.#get(columnsOf, table) ?? {}
-          this.#run(
-            `CREATE TABLE IF NOT EXISTS damaged_${table} AS SELECT ${names} FROM ${table} LIMIT 0`,
-          )
-          this.#run(
-            `INSERT INTO damaged_${table} SELECT ${names} FROM ${table} WHERE ${column} = ?`,
-            task,
-          )
-          this.#run(`DELETE FROM ${table} WHERE ${column} = ?`, task)
-        }
+        for (const [table, column] of Object.entries(taskColumns))
+          moveAside(this.#database, { table, key: { [column]: task }, into: `damaged_${table}` })
       })
       this.#logger.log('warn', 'a2a-task-set-aside', { task, reason: describeError(error) })
       return undefined

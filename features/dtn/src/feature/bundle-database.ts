@@ -1,7 +1,7 @@
 // A bundle store in SQLite. A commit is one transaction, which is synced before it counts. After a
 // crash, either all of it is there or nothing. Only one process can open the file. After a failed
 // write, the store gives no more guarantees until it is opened again (`reopen`). A damaged bundle
-// moves to the table `aside`, which earlier versions ignore, and neighbours may bring it again.
+// moves to the table `aside`, and neighbours may bring it again.
 //
 // SQLite writes its log at COMMIT but does not sync it (synchronous = NORMAL). The sync happens
 // here, so that the disk does not block the event loop. Before a checkpoint, SQLite syncs the log
@@ -15,6 +15,7 @@ import {
   Database,
   DatabasePlace,
   lockDatabase,
+  moveAside,
   openRepairing,
   requireInPlace,
   requireRoom,
@@ -40,9 +41,6 @@ const keepKept =
 const know = 'INSERT OR REPLACE INTO known (id, until_ms) VALUES (?, ?)'
 const readKept = 'SELECT bytes, checksum + 0.0 AS checksum FROM kept WHERE id = ?'
 const dropKept = 'DELETE FROM kept WHERE id = ?'
-
-const aside =
-  'CREATE TABLE IF NOT EXISTS aside (number INTEGER PRIMARY KEY, id TEXT NOT NULL, bytes BLOB NOT NULL) STRICT'
 
 interface BundleDatabaseParts {
   readonly lock: Disposable
@@ -197,11 +195,7 @@ class OpenDatabase implements Disposable {
 
   setAside(id: BundleId): void {
     const { database } = this
-    database.transaction(() => {
-      database.sqlite.exec(aside)
-      database.run('INSERT INTO aside (id, bytes) SELECT id, bytes FROM kept WHERE id = ?', [id])
-      database.run(dropKept, [id])
-    })
+    database.transaction(() => moveAside(database, { table: 'kept', key: { id }, into: 'aside' }))
   }
 
   restore(): void {

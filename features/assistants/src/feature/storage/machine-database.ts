@@ -83,7 +83,7 @@ export class MachineDatabase implements Disposable {
       },
     })
     this.#database = this.#file.sqlite
-    this.aside = new AsideRows(this.#database, logger)
+    this.aside = new AsideRows(this.#file, logger)
     this.letters = new LetterRows(this.#file, this.aside)
     this.claims = new SeatClaims(this.#database)
   }
