@@ -4,7 +4,7 @@
 
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import {
   type BackoffOptions,
   backoffMs,
@@ -18,6 +18,7 @@ import {
   type UnreadPlace,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { Reopener } from '@myelin/storage'
 import { MailDatabase } from './mail-database.ts'
 
 export interface LastingMailOptions {
@@ -49,11 +50,16 @@ export class LastingMailStore implements MailStore {
   #sinceMs = 0
   #attempts = 0
   #failure: Error | undefined
-  #again: Timer | undefined
+  readonly #reopener: Reopener
   #isClosed = false
 
   constructor(options: LastingMailOptions) {
     this.#options = options
+    this.#reopener = new Reopener({
+      clock: options.clock,
+      pauseMs: () => backoffMs(this.#attempts, options.random, waits),
+      open: () => this.#retry(),
+    })
     try {
       this.#use(this.#open())
     } catch (error) {
@@ -84,7 +90,7 @@ export class LastingMailStore implements MailStore {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#again?.cancel()
+    this.#reopener.stop()
     await this.#store.close()
   }
 
@@ -114,7 +120,7 @@ export class LastingMailStore implements MailStore {
   /** The file is closed, so that the next read shows what the disk has. */
   #fail(error: Error, closed = Promise.resolve()): void {
     if (this.#isClosed) return
-    const { path, clock, random, logger } = this.#options
+    const { path, clock, logger } = this.#options
     const wasOpen = this.#store instanceof MailDatabase
     if (wasOpen && clock.monotonicMs() - this.#sinceMs > steadyMs) this.#attempts = 0
     this.#attempts += 1
@@ -123,8 +129,7 @@ export class LastingMailStore implements MailStore {
     // A repeated failure is reported once.
     const level = this.#attempts === 1 ? 'error' : 'debug'
     logger.log(level, 'mailbox-failed', { path, reason: error.message })
-    this.#again?.cancel()
-    this.#again = clock.setTimer(backoffMs(this.#attempts, random, waits), () => this.#retry())
+    this.#reopener.start()
     if (wasOpen) for (const tell of this.#failed) tell(error)
   }
 

@@ -7,9 +7,9 @@
 // anything else.
 
 import { existsSync } from 'node:fs'
-import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
+import { type Clock, describeError, type Logger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
-import { checksumOf, Database, DatabasePlace, requireRoom } from '@myelin/storage'
+import { checksumOf, Database, DatabasePlace, Reopener, requireRoom } from '@myelin/storage'
 import { migrations } from '../migrations/index.ts'
 import type { GroupStore } from '../ports.ts'
 
@@ -41,13 +41,23 @@ export class GroupDatabase implements GroupStore, Disposable {
   #waiting = new Map<string, Uint8Array | undefined>()
   #written: Promise<void> | undefined
   #failure: NodeError | undefined
-  #again: Timer | undefined
+  readonly #reopener: Reopener
   #isClosed = false
 
   private constructor(path: string, parts: GroupDatabaseParts) {
     this.#path = path
     this.#parts = parts
     this.#open = new OpenRecords(path)
+    this.#reopener = new Reopener({
+      clock: parts.clock,
+      pauseMs: () => retryMs,
+      open: () => this.#reopen(),
+      failed: (cause) => this.#refuse(cause),
+      reopened: () => {
+        parts.logger.log('info', 'groups-recovered')
+        for (const tell of this.#recovered) tell()
+      },
+    })
   }
 
   /** Opens the file, or creates it. Throws `NODE_GROUPS`, also if another process has it open. */
@@ -88,7 +98,7 @@ export class GroupDatabase implements GroupStore, Disposable {
       try {
         this.#commit()
       } catch (cause) {
-        this.#retryLater()
+        this.#reopener.start()
         throw this.#refuse(cause)
       }
     })
@@ -97,8 +107,12 @@ export class GroupDatabase implements GroupStore, Disposable {
 
   /** Changes that the file does not accept now are lost. They have been reported. */
   close(): void {
-    this.#again?.cancel()
-    if (this.#failure !== undefined && !this.#isClosed) this.#tryAgain()
+    this.#reopener.stop()
+    try {
+      if (this.#failure !== undefined && !this.#isClosed) this.#reopen()
+    } catch (cause) {
+      this.#refuse(cause)
+    }
     // A later write must not count as a failure of the disk, whose retry would open the file again.
     this.#isClosed = true
     this.#failure = new NodeError('NODE_GROUPS', 'the agent is closed', { kind: 'usage' })
@@ -122,29 +136,14 @@ export class GroupDatabase implements GroupStore, Disposable {
     return error
   }
 
-  #retryLater(): void {
-    const { clock, logger } = this.#parts
-    this.#again = clock.setTimer(retryMs, () => {
-      if (!this.#tryAgain()) return this.#retryLater()
-      logger.log('info', 'groups-recovered')
-      for (const tell of this.#recovered) tell()
-    })
-  }
-
-  #tryAgain(): boolean {
-    try {
-      this.#open.restore()
-      this.#open[Symbol.dispose]()
-      if (!existsSync(this.#path)) throw new Error(`${this.#path} is gone`)
-      this.#open = new OpenRecords(this.#path)
-      this.#open.requireRoom()
-      this.#commit()
-      this.#failure = undefined
-      return true
-    } catch (cause) {
-      this.#refuse(cause)
-      return false
-    }
+  #reopen(): void {
+    this.#open.restore()
+    this.#open[Symbol.dispose]()
+    if (!existsSync(this.#path)) throw new Error(`${this.#path} is gone`)
+    this.#open = new OpenRecords(this.#path)
+    this.#open.requireRoom()
+    this.#commit()
+    this.#failure = undefined
   }
 }
 

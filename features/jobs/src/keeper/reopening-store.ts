@@ -1,9 +1,9 @@
 // Keeps the store of a keeper open. After a failure, as on a full disk, it opens the file again, so that
 // all goes on from what the disk has.
 
-import type { Clock, Logger, Random, Timer } from '@myelin/base'
+import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { openRepairing } from '@myelin/storage'
+import { openRepairing, Reopener } from '@myelin/storage'
 import { closed, JobError, jobError } from '../errors.ts'
 import { lentMemoryBytesMax } from '../limits.ts'
 import { JobRows } from './job-rows.ts'
@@ -36,13 +36,25 @@ export class ReopeningStore {
   readonly #parts: StoreParts
   #states: JobStates | undefined
   #closing: Promise<void> = Promise.resolve()
-  #timer: Timer | undefined
+  readonly #reopener: Reopener
   #isClosed = false
   #used = { bytes: 0, atMs: Number.NEGATIVE_INFINITY }
 
   /** Throws `JOB_STORE`. */
   constructor(parts: StoreParts) {
     this.#parts = parts
+    this.#reopener = new Reopener({
+      clock: parts.clock,
+      pauseMs: () => reopenMs,
+      open: async () => {
+        await this.#closing
+        if (!this.#isClosed) this.#states = this.#open()
+      },
+      failed: (error) => {
+        this.failure = error as JobError
+      },
+      reopened: () => parts.reopened(),
+    })
     this.#states = openRepairing(() => this.#open())
   }
 
@@ -111,7 +123,7 @@ export class ReopeningStore {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#timer?.cancel()
+    this.#reopener.stop()
     this.#shut()
     await this.#closing
   }
@@ -133,7 +145,7 @@ export class ReopeningStore {
     // Jobs in memory could not be read again.
     if (this.#states === undefined || this.#parts.path === undefined) return
     this.#shut()
-    this.#reopenLater()
+    this.#reopener.start()
   }
 
   #shut(): void {
@@ -142,21 +154,6 @@ export class ReopeningStore {
     // The transaction that has failed may still be on the stack.
     if (rows !== undefined)
       this.#closing = Promise.resolve().then(() => rows.close().catch(() => {}))
-  }
-
-  #reopenLater(): void {
-    if (this.#isClosed) return
-    this.#timer = this.#parts.clock.setTimer(reopenMs, async () => {
-      await this.#closing
-      if (this.#isClosed) return
-      try {
-        this.#states = this.#open()
-      } catch (error) {
-        this.failure = error as JobError
-        return this.#reopenLater()
-      }
-      this.#parts.reopened()
-    })
   }
 }
 

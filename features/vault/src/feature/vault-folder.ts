@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, hexEncode, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
-import { adviceOn, hasRoom, lockBeside } from '@myelin/storage'
+import { adviceOn, hasRoom, lockBeside, Reopener } from '@myelin/storage'
 import { MemoryVaultStore } from '../memory-store.ts'
 import type { VaultStore } from '../ports.ts'
 import { isVaultName } from '../sync/invitation.ts'
@@ -177,23 +177,22 @@ export class VaultFolder implements VaultCopies {
   async #openStore(id: string): Promise<VaultStore> {
     const path = this.#pathOf(id)
     if (path === undefined) return new MemoryVaultStore()
-    return VaultDatabase.open(path, () => this.#reopenLater(id, path))
+    const reopener: Reopener = new Reopener({
+      clock: this.#parts.clock,
+      pauseMs: () => reopenMs,
+      open: () => this.#reopen(id, path, open),
+    })
+    const open = (): VaultDatabase => VaultDatabase.open(path, () => reopener.start())
+    return open()
   }
 
   /** A vault on a full disk stays open, so that it can be read. */
-  #reopenLater(id: string, path: string): void {
-    const { clock, logger } = this.#parts
-    clock.setTimer(reopenMs, async () => {
-      const copy = this.copies.get(id)
-      if (copy?.store.failure === undefined || this.#isClosed) return
-      if (!hasRoom(path)) return this.#reopenLater(id, path)
-      try {
-        await copy.reopen(() => VaultDatabase.open(path, () => this.#reopenLater(id, path)))
-        logger.log('info', 'vault-recovered', { vault: id })
-      } catch {
-        this.#reopenLater(id, path)
-      }
-    })
+  async #reopen(id: string, path: string, open: () => VaultDatabase): Promise<void> {
+    const copy = this.copies.get(id)
+    if (copy?.store.failure === undefined || this.#isClosed) return
+    if (!hasRoom(path)) throw copy.store.failure
+    await copy.reopen(open)
+    this.#parts.logger.log('info', 'vault-recovered', { vault: id })
   }
 
   #pathOf(id: string, ending = 'sqlite'): string | undefined {
