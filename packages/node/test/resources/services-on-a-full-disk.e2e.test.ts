@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
 import { CertificateAuthority } from '@myelin/authority'
 import { type Logger, silentLogger } from '@myelin/base'
@@ -113,6 +114,12 @@ test('a log file has whole lines alone, those after a full disk too', { skip }, 
   assert.deepEqual([numbers, log.linesLost], [[1, 3], 1])
 })
 
+/** SQLite uses its log again after a checkpoint, so a small change would need no room. */
+function emptyLog(home: string): void {
+  using database = new DatabaseSync(join(home, 'home.db'))
+  database.exec('PRAGMA wal_checkpoint(TRUNCATE)')
+}
+
 test('a removal that a full disk has refused is stored when it is repeated', {
   skip,
 }, async (t) => {
@@ -121,6 +128,7 @@ test('a removal that a full disk has refused is stored when it is repeated', {
   await using thief = await createAgent()
   await using agent = await createAgent({ home, control: true })
   const remove = () => callAgent(home, 'trust-remove', { agent: thief.id })
+  emptyLog(home)
   disk.fill()
   await assert.rejects(remove(), /full/)
   await assert.rejects(remove(), /full/)
@@ -136,6 +144,7 @@ test('of two removals at once on a full disk, neither reports success', { skip }
   const disk = smallDisk(t, '4m')
   await using thief = await createAgent()
   await using agent = await createAgent({ home: join(disk.path, 'home'), logger: silentLogger })
+  emptyLog(join(disk.path, 'home'))
   disk.fill()
   const outcomes = await Promise.allSettled([1, 2].map(() => agent.access.shutOut(thief.id)))
   disk.free()
