@@ -1,7 +1,7 @@
 // A payload is decoded and encoded again on its way, and JSON.parse rounds numbers in silence.
 
 import { ok, utf8Decode, utf8Encode } from '@myelin/base'
-import { parseExactJson } from '@myelin/command'
+import { parseJsonInput } from '@myelin/command'
 import { isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
 import { markReaders } from '@myelin/wire/text-payload'
 
@@ -63,7 +63,7 @@ function withoutIntegers(bytes: Uint8Array): Uint8Array {
 function hasInexactNumber(bytes: Uint8Array): boolean {
   const text = utf8Decode(bytes) ?? ''
   try {
-    if (suspect.test(text)) parseExactJson(text)
+    if (suspect.test(text)) parseJsonInput(text)
     return false
   } catch {
     return true

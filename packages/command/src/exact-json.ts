@@ -8,7 +8,7 @@ const decimal = /^[-+]?(\d*)\.?(\d*)(?:e([-+]?\d+))?$/i
 const doubleDigits = 17
 
 /** Returns undefined if it is no JSON. Throws `CLI_USAGE` for a number that would change. */
-export function parseExactJson(text: string): unknown {
+export function parseJsonInput(text: string): unknown {
   const changed: string[] = []
   try {
     const value = parseNumbers(text, (written) => changed.push(written))

@@ -13,7 +13,7 @@ import {
 import { type BuiltInName, builtInTypes, jsonType, type MessageType } from '@myelin/wire'
 import { textOrInput } from './arguments.ts'
 import { CliError, usageError } from './errors.ts'
-import { parseExactJson, parseShownJson } from './exact-json.ts'
+import { parseJsonInput, parseShownJson } from './exact-json.ts'
 
 interface PayloadForm {
   /** Fields that hold bytes, or lists of bytes; `all` if the payload itself is bytes. */
@@ -194,7 +194,7 @@ function pingPayload(): Uint8Array {
 }
 
 function parse(written: Uint8Array): Record<string, unknown> | undefined {
-  const value = parseExactJson(decodeTextFile(written) ?? '')
+  const value = parseJsonInput(decodeTextFile(written) ?? '')
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
   return isObject ? (value as Record<string, unknown>) : undefined
 }

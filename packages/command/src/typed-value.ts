@@ -3,7 +3,7 @@
 
 import { decodeTextFile, utf8Decode } from '@myelin/base'
 import { usageError } from './errors.ts'
-import { parseExactJson } from './exact-json.ts'
+import { parseJsonInput } from './exact-json.ts'
 
 export const valueForms = ['text', 'json', 'bytes'] as const
 export type ValueForm = (typeof valueForms)[number]
@@ -27,7 +27,7 @@ export function typedValue(written: Uint8Array, form: ValueForm | undefined): un
   if (text === undefined || form === 'text') return text ?? written
   const unmarked = text.replace(/^\ufeff/, '')
   if (!/^\s*[[{"]/.test(unmarked)) return plainValue(text)
-  const value = parseExactJson(unmarked)
+  const value = parseJsonInput(unmarked)
   if (value !== undefined) return value
   return jsonLike.some((pattern) => pattern.test(unmarked)) ? requireJson(unmarked) : text
 }
@@ -41,7 +41,7 @@ function plainValue(text: string): unknown {
 }
 
 function requireJson(text: string): unknown {
-  const value = parseExactJson(text)
+  const value = parseJsonInput(text)
   if (value !== undefined) return value
   throw usageError('the value is not valid JSON; correct it, or store it as it is with --as text')
 }

@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { base64urlDecode, base64urlEncode, utf8Encode } from '@myelin/base'
-import { parseExactJson } from '@myelin/command'
+import { parseJsonInput } from '@myelin/command'
 import { beginDraft } from '../../transaction.ts'
 import { decodeControlValue } from '../control-value.ts'
 import type { ControlImportedChange, VaultMethods } from '../protocol.ts'
@@ -23,7 +23,7 @@ export function entryLine(
 
 /** Returns the changes that replace an entry with that of a line. Throws if a vault would refuse one. */
 export function changesOfLine(text: string): readonly ControlImportedChange[] {
-  const line = parseExactJson(text) as Record<string, unknown>
+  const line = parseJsonInput(text) as Record<string, unknown>
   if (typeof line !== 'object' || line === null || Array.isArray(line))
     throw new Error('it is not one JSON object')
   const unknown = Object.keys(line).find((name) => !fields.includes(name))
