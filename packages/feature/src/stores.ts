@@ -27,6 +27,14 @@ export interface FeatureStore {
    * for a file that needs no more than `copy`.
    */
   readonly save: 'copy' | 'never' | ((from: string, to: string) => Promise<boolean>)
+  /**
+   * For files of a built-in feature that are neither databases nor JSON. It may be called while another process
+   * writes them, and resolves with undefined for a sound one.
+   * @internal
+   */
+  findDamage?(
+    path: string,
+  ): Promise<{ readonly reason: string; readonly advice: string } | undefined>
   /** What a restored agent does with it. The feature's `restore` makes that true. */
   readonly restore: 'goes on' | 'catches up' | 'starts anew'
 }

@@ -39,13 +39,14 @@ function linesOf({
   path,
   reason,
   isRepairable,
+  advice,
   losses,
   isRepaired,
   original,
   todo,
 }: RepairedFile): string[] {
   const found = `${path} is damaged: ${reason}`
-  if (!isRepairable) return [found, '  take this file from a backup']
+  if (!isRepairable) return [found, `  ${advice}`]
   if (!isRepaired)
     return [
       found,

@@ -53,7 +53,14 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
   reservedTypes: [claimType],
   // A member that forgets its votes would vote again.
   stores: [
-    { path: claimsFolder, writers: 'own lock', save: 'never', restore: 'starts anew' },
+    {
+      path: claimsFolder,
+      writers: 'own lock',
+      save: 'never',
+      restore: 'starts anew',
+      findDamage: async (path) =>
+        (await import('@myelin/engines/replicas')).findReplicaDamage(path),
+    },
     {
       path: endedFolder,
       opensFeature: false,

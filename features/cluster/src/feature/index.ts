@@ -78,6 +78,8 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
       writers: 'own lock',
       restore: 'catches up',
       save: async (from, to) => (await backup()).saveLog(from, to),
+      findDamage: async (path) =>
+        (await import('@myelin/engines/replicas')).findReplicaDamage(path),
     },
     { path: nextFolder, writers: 'own lock', save: 'never', restore: 'starts anew' },
     { path: asideFolder, ...beside },

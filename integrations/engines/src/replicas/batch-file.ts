@@ -60,8 +60,7 @@ export class BatchFile {
   static async open(path: string, take: (content: Uint8Array) => void): Promise<BatchFile> {
     const bytes = await readFile(path)
     const end = readBatches(bytes, take)
-    // The first batch was there completely from the beginning.
-    if (end === 0 || hasBatchAfter(bytes, end + 1))
+    if (isDamagedAt(bytes, end))
       throw new ConsensusError('CONSENSUS_LOG', `${path} is damaged at byte ${end}`, {
         kind: 'fatal',
       })
@@ -167,10 +166,24 @@ export async function readBatchFile(
   for (;;) {
     const bytes = await read(path)
     const end = readBatches(bytes, () => {})
-    if (end > 0 && !hasBatchAfter(bytes, end + 1)) return bytes.subarray(0, end)
+    if (!isDamagedAt(bytes, end)) return bytes.subarray(0, end)
     if (end === endBefore) return bytes
     endBefore = end
   }
+}
+
+/** The same file may be written meanwhile. */
+export async function isBatchFileDamaged(path: string): Promise<boolean> {
+  const bytes = Buffer.from(await readBatchFile(path))
+  return isDamagedAt(
+    bytes,
+    readBatches(bytes, () => {}),
+  )
+}
+
+/** `end` is after the last whole batch. The first one was there completely from the beginning. */
+function isDamagedAt(bytes: Buffer, end: number): boolean {
+  return end === 0 || hasBatchAfter(bytes, end + 1)
 }
 
 function endOfTurn(): Promise<void> {

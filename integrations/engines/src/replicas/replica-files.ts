@@ -4,7 +4,7 @@
 //   snapshot   version(u8) · crc32(u32) of all else · mark · data; version 1 has no checksum
 
 import { copyFile, mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { ByteReader, ByteWriter } from '@myelin/base'
@@ -26,8 +26,8 @@ import {
   writeHardState,
   writeSnapshotMark,
 } from '@myelin/consensus'
-import { NodeError } from '@myelin/feature'
-import { BatchFile } from './batch-file.ts'
+import { type FeatureStore, NodeError } from '@myelin/feature'
+import { BatchFile, isBatchFileDamaged } from './batch-file.ts'
 import { copyStepBytes } from './limits.ts'
 
 const formatVersion = 2
@@ -68,8 +68,8 @@ export class ReplicaFiles implements ReplicaStorage {
       await this.#removeOthers()
       return saved
     } catch (error) {
-      const isDamaged = error instanceof ConsensusError && error.code === 'CONSENSUS_LOG'
-      if (!isDamaged || this.#options.replaceDamaged === undefined) throw error
+      const isDamage = error instanceof ConsensusError && error.code === 'CONSENSUS_LOG'
+      if (!isDamage || this.#options.replaceDamaged === undefined) throw error
       return await this.#beginAnew(error.message)
     }
   }
@@ -169,6 +169,26 @@ export async function restoreReplica(folder: string): Promise<boolean> {
     return restored.hardState.vote === lostReplica().hardState.vote
   } finally {
     await files.close()
+  }
+}
+
+/** Only reads, so the replica may be running. Other files than logs and snapshots count as sound. */
+export const findReplicaDamage: NonNullable<FeatureStore['findDamage']> = async (path) => {
+  if (!(await isDamaged(path))) return undefined
+  const advice =
+    'do not replace this file alone, or the agent could vote twice; restart the agent and follow its health report, or restore the whole home'
+  return { reason: 'it does not match its checksums', advice }
+}
+
+async function isDamaged(path: string): Promise<boolean> {
+  const kind = /^(log|snapshot)-\d+$/.exec(basename(path))?.[1]
+  if (kind !== 'snapshot') return kind === 'log' && (await isBatchFileDamaged(path))
+  const bytes = await readFile(path)
+  try {
+    decodeSnapshot(bytes, path)
+    return false
+  } catch (error) {
+    return error instanceof ConsensusError
   }
 }
 

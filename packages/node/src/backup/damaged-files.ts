@@ -5,10 +5,11 @@ import { readFile } from 'node:fs/promises'
 import { relative, resolve, sep } from 'node:path'
 import { startThread } from '@myelin/base/system'
 import { type FeatureHealth, isInStore } from '@myelin/feature'
-import { createdEnding, wasCreated } from '@myelin/storage'
+import { createdEnding, damageAdvice, wasCreated } from '@myelin/storage'
 import { builtInFeatures, ownStores } from '../features/feature-list.ts'
 import { damageLine } from '../health/store-lines.ts'
 import { databaseName, namesIn, unlessGone } from './home-files.ts'
+import { type FilePlace, placeOf } from './inner-homes.ts'
 import { threadCode } from './verify-thread-code.ts'
 
 export interface DamagedFile {
@@ -16,7 +17,11 @@ export interface DamagedFile {
   readonly reason: string
   /** Only a database of Myelin can be repaired, not one that a program keeps in the home. */
   readonly isRepairable: boolean
+  readonly advice: string
 }
+
+const takeFromBackup = 'take this file from a backup'
+const stores = builtInFeatures.flatMap((feature) => feature.stores ?? [])
 
 /** The databases that a folder has, or has had. `elsewhere` are those that its settings keep outside of it. */
 export async function databasesOf(
@@ -41,24 +46,14 @@ export async function damagedFiles(
   const [reasons] = (await once(thread, 'message')) as [readonly (string | undefined)[]]
   const found = paths.flatMap((path, at): DamagedFile[] => {
     const reason = reasons[at]
-    return reason === undefined
-      ? []
-      : [
-          {
-            path,
-            reason,
-            isRepairable: wasCreated(path) || isOwn(relative(folder, path).replaceAll(sep, '/')),
-          },
-        ]
+    if (reason === undefined) return []
+    const isRepairable = wasCreated(path) || isOwn(relative(folder, path).replaceAll(sep, '/'))
+    return [{ path, reason, isRepairable, advice: isRepairable ? damageAdvice : takeFromBackup }]
   })
   for (const name of await namesIn(folder)) {
     const path = resolve(folder, name)
-    const text =
-      /^[^/]+\.json$/.test(name) && isOwn(name)
-        ? await unlessGone(readFile(path, 'utf8'))
-        : undefined
-    if (text !== undefined && !isJson(text))
-      found.push({ path, reason: 'it is no JSON', isRepairable: false })
+    const damage = await unlessGone(damageOfFile(path, placeOf(name, stores)))
+    if (damage !== undefined) found.push({ path, isRepairable: false, ...damage })
   }
   return found
 }
@@ -68,19 +63,29 @@ export async function damagedFileLines(
   home: string,
   elsewhere: ReadonlyMap<string, string>,
 ): Promise<FeatureHealth[]> {
-  return (await damagedFiles(home, elsewhere)).map(({ path, reason, isRepairable }) =>
-    damageLine(
-      `${path} is damaged: ${reason}`,
-      isRepairable ? undefined : 'take this file from a backup',
-    ),
+  return (await damagedFiles(home, elsewhere)).map(({ path, reason, advice }) =>
+    damageLine(`${path} is damaged: ${reason}`, advice),
   )
 }
 
+async function damageOfFile(
+  path: string,
+  { name, store }: FilePlace,
+): Promise<Pick<DamagedFile, 'reason' | 'advice'> | undefined> {
+  // The other folders hold files of the user, or what was set aside.
+  const isInUse = name.includes('/')
+    ? store !== undefined && store.opensFeature !== false
+    : isOwn(name)
+  if (!isInUse) return undefined
+  if (!/\.(?:json|key)$/.test(name)) return await store?.findDamage?.(path)
+  const text = await readFile(path, 'utf8')
+  // Some keys are text or bytes.
+  const isOther = name.endsWith('.key') && !/^(?:$|\0{8}|\{\s*")/.test(text)
+  return isOther || isJson(text) ? undefined : { reason: 'it is no JSON', advice: takeFromBackup }
+}
+
 function isOwn(name: string): boolean {
-  const isOfFeature = builtInFeatures.some(({ stores }) =>
-    stores?.some((store) => isInStore(store, name)),
-  )
-  return isOfFeature || ownStores.test(name)
+  return stores.some((store) => isInStore(store, name)) || ownStores.test(name)
 }
 
 function isJson(text: string): boolean {

@@ -9,7 +9,7 @@ import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
-import { damageAdvice, databaseEndings } from '@myelin/storage'
+import { databaseEndings } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
 import {
   type BackupKind,
@@ -130,10 +130,9 @@ async function save(
 /** A backup of a damaged file would be found out only when it is needed. */
 async function requireSound({ folder, features, elsewhere }: SaveOptions): Promise<void> {
   const stores = featureList(features).flatMap((feature) => feature.stores ?? [])
-  for (const { path, reason, isRepairable } of await damagedFiles(folder, elsewhere)) {
+  for (const { path, reason, advice } of await damagedFiles(folder, elsewhere)) {
     if (placeOf(relative(folder, path).replaceAll(sep, '/'), stores).store?.save === 'never')
       continue
-    const advice = isRepairable ? damageAdvice : 'take this file from an earlier backup'
     throw backupError(`cannot save ${path}, which is damaged: ${reason}; ${advice}`)
   }
 }

@@ -56,6 +56,7 @@ const storeKeys: Readonly<Record<keyof FeatureStore, true>> = {
   outlivesEnd: true,
   writers: true,
   save: true,
+  findDamage: true,
   restore: true,
 }
 
