@@ -200,6 +200,30 @@ test('backup and doctor name a damaged file, and a repair gives up nothing witho
   assert.deepEqual(await reads.job(agent), ['first', 'last'])
 })
 
+test('backup and doctor also read keys, deeper files and the log of a cluster', async () => {
+  await using eva = new Machine(root, 'eva')
+  await eva.ok('init', 'eva')
+  {
+    await using agent = await start(copyTo(eva.home))
+    await agent.cluster.start([agent.id])
+    for (const key of ['a', 'b', 'c']) await agent.cluster.put(key, Buffer.from(long(key)))
+  }
+  await eva.ok('backup', join(root, 'sound'))
+  const named = (start: string) => filesIn(eva.home).find((name) => name.startsWith(start)) ?? start
+  for (const name of ['vault.key', 'topics/retained.json', 'cluster/log-', 'cluster/snap'].map(
+    named,
+  )) {
+    const whole = readFileSync(join(eva.home, name))
+    writeFileSync(join(eva.home, name), Buffer.from(whole).fill(0, 0, Math.min(20, whole.length)))
+    for (const words of [['backup', join(root, 'unsound')], ['doctor']]) {
+      const { code, stdout, stderr } = await eva.run(...words)
+      assert.notEqual(code, 0, name)
+      assert.match(stdout + stderr, new RegExp(`${name},? (?:which )?is damaged`))
+    }
+    writeFileSync(join(eva.home, name), whole)
+  }
+})
+
 test('after a repair of an emptied trust store, peers are held back until the owner confirms', async () => {
   await using bob = new Machine(root, 'bob')
   await bob.ok('init', 'bob')
@@ -220,6 +244,10 @@ test('a deleted database does not read as empty, and no cursor is given again af
     rmSync(join(cem.home, name))
   for (const words of [['job', 'list'], ['inbox'], ['outbox'], ['dead-letters']])
     assert.match((await cem.run(...words)).stderr, /the file is gone/, words.join(' '))
+  {
+    await using agent = await start(cem.home)
+    await assert.rejects(reads.mail(agent), /the file is gone/)
+  }
   await cem.ok('repair', '--yes')
   await using agent = await start(cem.home)
   await agent.topics.publish('news', 'anew', { type: 'json' })

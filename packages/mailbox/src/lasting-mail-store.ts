@@ -18,7 +18,7 @@ import {
   type UnreadPlace,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { Reopener } from '@myelin/storage'
+import { faultKindOf, Reopener } from '@myelin/storage'
 import { MailDatabase } from './mail-database.ts'
 
 export interface LastingMailOptions {
@@ -40,6 +40,7 @@ const staleReason =
 
 export class LastingMailStore implements MailStore {
   setAside = 0
+  isDamaged = false
   readonly #options: LastingMailOptions
   readonly #failed: ((error: Error) => void)[] = []
   readonly #recovered: (() => void)[] = []
@@ -113,6 +114,7 @@ export class LastingMailStore implements MailStore {
     this.#store = store
     if (this.#sendable !== undefined) store.watchSendable(this.#sendable)
     this.#failure = undefined
+    this.isDamaged = false
     this.#epoch = store.epoch
     this.#sinceMs = this.#options.clock.monotonicMs()
   }
@@ -126,6 +128,8 @@ export class LastingMailStore implements MailStore {
     this.#attempts += 1
     this.#store = closedStore(error, closed)
     this.#failure = error
+    // The next opening may repair what an open store has met.
+    this.isDamaged = !wasOpen && faultKindOf(error) === 'damaged'
     // A repeated failure is reported once.
     const level = this.#attempts === 1 ? 'error' : 'debug'
     logger.log(level, 'mailbox-failed', { path, reason: error.message })

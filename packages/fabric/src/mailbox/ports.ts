@@ -220,6 +220,8 @@ export interface UnreadPlace {
 export interface MailStore {
   /** Why the store cannot be used at the moment, if it can tell. */
   readonly failure?: Error | undefined
+  /** Whether the failure is damage that the store cannot repair by itself. @internal */
+  readonly isDamaged?: boolean
   /** The number of stored rows that it has found unreadable since the start. */
   readonly setAside?: number
   /** 8 random bytes that identify the store. */

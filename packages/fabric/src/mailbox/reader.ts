@@ -124,6 +124,12 @@ class MailSource implements ReaderSource<TakenMail> {
     return this.#parts.isOver()
   }
 
+  /** A damaged mailbox must not look like an empty one. */
+  async catchUp(): Promise<void> {
+    const { store } = this.#parts
+    if (store.isDamaged) throw store.failure
+  }
+
   close(): void {
     for (const given of [...this.#taken.values()]) {
       this.#count(given, true)
