@@ -102,6 +102,14 @@ test('init makes keys for this user alone and a configuration that says what it 
   assert.equal(log.format, 'pretty')
 })
 
+test('init makes the home that MYELIN_HOME names', { tags: ['slow'] }, async (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'myelin-init-'))
+  t.after(() => rmSync(cwd, { recursive: true }))
+  const environment = { MYELIN_HOME: join(cwd, 'named') }
+  assert.equal((await runMyelin(['init'], { cwd, environment })).code, 0)
+  assert.deepEqual(readdirSync(cwd).sort(), ['myelin.toml', 'named'])
+})
+
 test('init overwrites neither keys nor configuration', { tags: ['slow'] }, async () => {
   const place = await Place.of('alice')
   const before = ['.myelin/agent.key', 'myelin.toml'].map((name) =>

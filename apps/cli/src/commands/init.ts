@@ -46,7 +46,7 @@ export const init = defineCommand({
     home: {
       kind: 'text',
       value: 'DIR',
-      describes: `Folder for keys and state (default ${homeByDefault}).`,
+      describes: `Folder for keys and state (default MYELIN_HOME, or else ${homeByDefault}).`,
     },
     config: {
       kind: 'text',
@@ -80,7 +80,7 @@ export const init = defineCommand({
       throw usageError('the name is given twice; leave out --name')
     const written = {
       name: operands.name ?? options.name,
-      home: options.home ?? homeByDefault,
+      home: options.home ?? (environment.MYELIN_HOME || homeByDefault),
       listen: options.listen,
       peers: options.peer,
     }
