@@ -26,6 +26,7 @@ export interface Colleague {
   readonly isHuman: boolean
   readonly presence: Presence
   readonly task: string
+  /** When it last made a call, as Unix time in ms. Another machine reports it when its presence changes. */
   readonly seenMs: number
   readonly unread: number
 }
@@ -54,6 +55,8 @@ export interface LetterText extends LetterLine {
   /** Says how `framed` differs from what was written, if it does. */
   readonly changes?: string
   readonly trace?: string
+  /** In a thread that the owner reads: why this letter has not reached its recipient. */
+  readonly refusal?: string
 }
 
 export interface LetterDraft {

@@ -35,6 +35,8 @@ export interface ThreadLine {
   readonly between: readonly string[]
   readonly letters: number
   readonly lastMs: number
+  /** How many letters that were written on this machine have been refused. */
+  readonly refused?: number
 }
 
 export interface Overview {
@@ -74,11 +76,14 @@ export interface MachineOwner {
   overview(): Promise<Overview>
   /** The letters of a conversation, oldest first. */
   thread(id: string): Promise<readonly LetterText[]>
-  /** Answers a letter. The answer is signed with the key of the owner. */
+  /**
+   * Answers a letter. The answer is signed with the key of the owner. A letter takes one answer:
+   * this throws `ASSISTANT_STATE` if it has been answered or dismissed.
+   */
   answer(id: string, text: string): Promise<SentLetter>
   write(draft: { readonly to: string; readonly text: string }): Promise<SentLetter>
   /**
-   * Decides about another owner, a pause or an approval. A question is settled without an answer.
+   * Decides about another owner, a pause or an approval. A question is dismissed, and its author gets a letter that says so.
    * A decision about a colleague who came by invitation holds on all your machines.
    */
   decide(id: string, isAllowed: boolean): Promise<void>

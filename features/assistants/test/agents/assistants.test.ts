@@ -84,6 +84,22 @@ test('a person answers a question on any of their machines, once', async (t) => 
   await eventually(async () => (await here.overview()).needs.length === 0)
 })
 
+test('of two answers on two machines at once, the asker gets one', async (t) => {
+  const [laptop, server] = await machines(t, ['laptop', 'server'])
+  const author = await join2(laptop, 'author')
+  await known(await join2(server, 'other'), 'author@laptop')
+  await known(author, 'other@server')
+  const { id } = await author.ask({ text: 'Deploy now?', choices: ['yes', 'no'] })
+  const [here, there] = [await laptop.assistants.human(), await server.assistants.human()]
+  await eventually(async () => (await there.overview()).needs.length > 0)
+  await Promise.all([here.answer(id, 'yes'), there.answer(id, 'no')])
+  await eventually(async () => (await there.overview()).threads[0]?.refused === 1)
+  assert.deepEqual(
+    (await author.inbox()).letters.map(({ subject }) => subject),
+    ['yes'],
+  )
+})
+
 test('a person settles a letter that needs no answer', async (t) => {
   const [laptop] = await machines(t, ['laptop'])
   const author = await join2(laptop, 'author')

@@ -1,6 +1,6 @@
 // The assistants of all machines, by what they do at the moment.
 
-import type { Colleague, Presence } from '@myelin/assistants'
+import type { Colleague, Presence, SentLetter } from '@myelin/assistants'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { Panel } from '../blocks/block.tsx'
@@ -8,6 +8,7 @@ import { Button, Fault, Field } from '../blocks/controls.tsx'
 import { Moment } from '../blocks/phrase.tsx'
 import { state } from '../store.ts'
 import { counted } from '../words.ts'
+import { deliveryText } from './delivery.ts'
 
 const groups: readonly (readonly [Presence, string])[] = [
   ['working', 'Working'],
@@ -96,7 +97,7 @@ function Assistant({
             {task}
           </span>
           {unread > 0 && <span class="small">{unread} unread</span>}
-          <Moment atMs={seenMs} />
+          {presence === 'working' ? <span class="small">active</span> : <Moment atMs={seenMs} />}
         </summary>
         {last && (
           <p>
@@ -112,7 +113,7 @@ function Assistant({
             about: address,
             call: 'write',
             given: { to: address, text },
-            notice: `Sent to ${address}`,
+            notice: (sent: SentLetter) => deliveryText('letter', sent),
           })}
         />
         <Fault about={address} />

@@ -50,6 +50,7 @@ function Lease({
       <Button
         deed={{ about, call: 'endLease', given: { project, pattern, holder }, notice }}
         label="End"
+        kind="destructive"
         about={`the lease of ${holderName} on ${pattern}`}
       />
     </li>

@@ -1,11 +1,13 @@
 // What assistants wait for: their questions, and letters that may not go on by themselves.
 
-import type { Need } from '@myelin/assistants'
+import type { Need, SentLetter } from '@myelin/assistants'
 import type { VNode } from 'preact'
 import { Panel } from '../blocks/block.tsx'
 import { Card } from '../blocks/card.tsx'
+import { Cards, useCardSlots } from '../blocks/cards.tsx'
 import { Button, Fault, Field } from '../blocks/controls.tsx'
 import { type Deed, state } from '../store.ts'
+import { deliveryText } from './delivery.ts'
 import { Written } from './written.tsx'
 
 const kinds: Record<Need['kind'], { title: string; allow: string; refuse: string }> = {
@@ -17,12 +19,11 @@ const kinds: Record<Need['kind'], { title: string; allow: string; refuse: string
 
 export function Questions({ title }: { readonly title: string }): VNode | null {
   const needs = (state.news.needs ?? []).filter(({ id }) => !state.settled.has(id))
-  if (needs.length === 0) return null
+  const slots = useCardSlots(needs, ({ id }) => id)
+  if (slots.length === 0) return null
   return (
     <Panel title={title} isBare>
-      {needs.map((need) => (
-        <NeedCard key={need.id} need={need} />
-      ))}
+      <Cards of={slots}>{(need) => <NeedCard need={need} />}</Cards>
     </Panel>
   )
 }
@@ -45,8 +46,8 @@ function NeedCard({ need }: { readonly need: Need }): VNode {
         <Answers need={need} />
       ) : (
         <div class="actions">
-          <Button deed={decision(need, true, allow)} label={allow} isPrimary />
-          <Button deed={decision(need, false, refuse)} label={refuse} />
+          <Button deed={decision(need, true, allow)} label={allow} kind="primary" />
+          <Button deed={decision(need, false, refuse)} label={refuse} kind="destructive" />
         </div>
       )}
       <Fault about={id} />
@@ -56,17 +57,17 @@ function NeedCard({ need }: { readonly need: Need }): VNode {
 
 function Answers({ need }: { readonly need: Need }): VNode {
   const { id, from, choices } = need
-  const answer = (text: string): Deed<null> => ({
+  const answer = (text: string): Deed<SentLetter> => ({
     about: id,
     call: 'answer',
     given: { id, text },
-    notice: `Answered ${from}`,
+    notice: (sent) => deliveryText('answer', sent),
     settles: true,
   })
   return (
     <div class="actions">
       {choices.map((choice) => (
-        <Button key={choice} deed={answer(choice)} label={choice} isPrimary />
+        <Button key={choice} deed={answer(choice)} label={choice} kind="primary" />
       ))}
       <Field
         about={id}

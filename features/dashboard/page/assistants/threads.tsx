@@ -5,7 +5,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { Panel } from '../blocks/block.tsx'
 import { Fault } from '../blocks/controls.tsx'
-import { Moment } from '../blocks/phrase.tsx'
+import { Moment, Words } from '../blocks/phrase.tsx'
 import { act, state } from '../store.ts'
 import { counted } from '../words.ts'
 import { Written } from './written.tsx'
@@ -25,7 +25,7 @@ export function Threads(): VNode | null {
 }
 
 function Thread({ thread }: { readonly thread: ThreadLine }): VNode {
-  const { id, subject, between, letters, lastMs } = thread
+  const { id, subject, between, letters, lastMs, refused = 0 } = thread
   const [loaded, setLoaded] = useState<readonly LetterText[]>()
   const about = `thread ${id}`
   const load = async (): Promise<void> =>
@@ -41,16 +41,18 @@ function Thread({ thread }: { readonly thread: ThreadLine }): VNode {
           </span>
           <span class="quiet">{between.join(', ')}</span>
           <span class="small">{counted(letters, 'letter')}</span>
+          {refused > 0 && <Words of={{ badge: `${refused} not delivered`, tone: 'bad' }} />}
           <Moment atMs={lastMs} />
         </summary>
         {loaded === undefined && <p class="quiet">Loading</p>}
         <ol class="letters">
-          {loaded?.map(({ id: key, from, isHuman, sentMs, framed, changes }) => (
+          {loaded?.map(({ id: key, from, isHuman, sentMs, framed, changes, refusal }) => (
             <li key={key} class={isHuman ? 'person' : undefined}>
               <p>
                 <bdi>{from}</bdi> <Moment atMs={sentMs} />
               </p>
               <Written text={bodyOf(framed)} changes={changes} />
+              {refusal && <p class="fault">Not delivered: {refusal}</p>}
             </li>
           ))}
         </ol>

@@ -16,7 +16,7 @@ interface AdmissionParts {
 
 /** Returns the state in which the letter is stored. Throws a `Refusal`. */
 export function admitLetter(
-  { from, to }: Letter,
+  { id, from, to }: Letter,
   { database, directory, owner }: AdmissionParts,
 ): 'unread' | 'held' {
   const { letters } = database
@@ -26,6 +26,10 @@ export function admitLetter(
     throw new Refusal('the person who owns this machine has refused you')
   if (to !== owner && database.assistant({ id: to }) === undefined)
     throw new Refusal('this assistant is not here any more; ask "who" for the present ones')
+  const isSecondAnswer =
+    from.id === owner &&
+    letters.find(to, id).some(({ sender, host }) => sender === owner && host !== from.host)
+  if (isSecondAnswer) throw new Refusal('the question has been answered on another machine')
   const isPartner = directory.isPartner(from.owner)
   // Each owner has room of its own, so that none can crowd out the letters of another.
   const isFull = isPartner

@@ -14,7 +14,7 @@ import type { PostParts } from './post-parts.ts'
 const againMs = 1000
 /** The other machine tells only the state. */
 const refusedReason =
-  'the owner of its recipient has refused yours, the assistant is gone, or too many letters wait there'
+  'the owner of its recipient has refused yours, the assistant is gone, it has an answer already, or too many letters wait there'
 
 export class LetterCarrier implements Disposable {
   readonly #parts: PostParts

@@ -78,6 +78,10 @@ export class LocalAssistant implements Assistant {
     this.#calledMs = parts.clock.wallMs()
   }
 
+  get calledMs(): number {
+    return this.#calledMs
+  }
+
   get presence(): Presence {
     return this.#parts.clock.wallMs() - this.#calledMs < workingMs ? 'working' : 'idle'
   }

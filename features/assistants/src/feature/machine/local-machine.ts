@@ -331,7 +331,7 @@ export class LocalMachine implements AsyncDisposable {
           statement,
           presence: this.#assistants.get(id)?.presence ?? 'away',
           task: row.task,
-          seenMs,
+          seenMs: this.#assistants.get(id)?.calledMs ?? seenMs,
           unread: database.letters.unread(id).count,
           author: { ...place, id, name, client, ...project, isHuman: false },
         }

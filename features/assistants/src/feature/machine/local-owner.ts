@@ -1,7 +1,16 @@
 // What the person who owns this machine sees and decides.
 
-import type { Clock, Logger, Timer } from '@myelin/base'
+import {
+  type Clock,
+  hexEncode,
+  KeyedMutex,
+  type Logger,
+  type Timer,
+  utf8Encode,
+} from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
+import { sha256 } from '@myelin/crypto'
+import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { LetterText, SentLetter } from '../../assistant.ts'
 import { checkOwnerCall } from '../../calls.ts'
@@ -49,10 +58,13 @@ const needsMax = 200
 const threadsMax = 50
 const threadLettersMax = 200
 const changeMs = 250
+const dismissalText = 'I have dismissed your question without an answer.'
 
 export class LocalOwner implements MachineOwner {
   readonly #parts: LocalOwnerParts
   readonly #watchers = new Set<() => void>()
+  /** Signing an answer takes a turn, in which a second one could begin. */
+  readonly #answering = new KeyedMutex<LocalOwner>()
   /** The threads as they were last listed. */
   #listed = new Map<string, ThreadLine>()
   #telling: Timer | undefined
@@ -106,25 +118,19 @@ export class LocalOwner implements MachineOwner {
     checkOwnerCall('thread', { id })
     const { clock, database, directory } = this.#parts
     const nowMs = clock.wallMs()
+    const refusals = database.letters.refusalsIn(id)
     return database.letters.inThread(id, threadLettersMax).flatMap((row) => {
       const letter = this.#open(row)
       if (letter === undefined) return []
-      return [letterText(directory, letter, { cursor: row.cursor, nowMs })]
+      const refusal = refusals.get(row.id)
+      const text = letterText(directory, letter, { cursor: row.cursor, nowMs })
+      return [refusal === undefined ? text : { ...text, refusal: plainLine(refusal) }]
     })
   }
 
   async answer(id: string, text: string): Promise<SentLetter> {
     checkOwnerCall('answer', { id, text })
-    const { database, key, post, directory } = this.#parts
-    const [row] = database.letters.find(key.agent, id)
-    const letter = row && this.#open(row)
-    if (row === undefined || letter === undefined) throw unknown(id)
-    const to = backTo(directory, letter.from)
-    const draft = { text, replyTo: row.id, thread: row.thread }
-    const sent = await post.write(this.#writer(), to, draft)
-    post.settle(row, 'acted')
-    this.changed()
-    return sent
+    return await this.#settle(id, (letter) => this.#reply(letter, text))
   }
 
   async write({ to, text }: { readonly to: string; readonly text: string }): Promise<SentLetter> {
@@ -149,7 +155,7 @@ export class LocalOwner implements MachineOwner {
       const held = database.letters.written('held', needsMax).find((letter) => letter.id === id)
       const [received] = held === undefined ? database.letters.find(this.#parts.key.agent, id) : []
       if (held !== undefined) await this.#decideHeld(held, isAllowed)
-      else if (received !== undefined) this.#parts.post.settle(received, 'acted')
+      else if (received !== undefined) await this.#dismiss(id)
       else throw unknown(id)
     }
     this.changed()
@@ -199,6 +205,47 @@ export class LocalOwner implements MachineOwner {
   [Symbol.dispose](): void {
     this.#telling?.cancel()
     this.#watchers.clear()
+  }
+
+  /** Runs `reply` for a letter that still waits, and settles the letter unless that rejects. */
+  #settle<Value>(id: string, reply: (letter: Letter) => Promise<Value>): Promise<Value> {
+    const { database, key, post } = this.#parts
+    return this.#answering.run(this, async () => {
+      const [row] = database.letters.find(key.agent, id)
+      const letter = row && this.#open(row)
+      if (row === undefined || letter === undefined) throw unknown(id)
+      if (row.state === 'acted') {
+        const message = 'this letter has been answered or dismissed already, so nothing was sent'
+        throw new AssistantError('ASSISTANT_STATE', message, { kind: 'usage' })
+      }
+      const value = await reply(letter)
+      post.settle(row, 'acted')
+      this.changed()
+      return value
+    })
+  }
+
+  /** The reply has the same id on all machines of the owner, so the asker's machine takes only the first. */
+  #reply({ id, from, thread }: Letter, text: string): Promise<SentLetter> {
+    const { post, directory } = this.#parts
+    const replyId = hexEncode(sha256(utf8Encode(`answer ${from.id} ${id}`))).slice(0, id.length)
+    return post.write(
+      this.#writer(),
+      backTo(directory, from),
+      { text, replyTo: id, thread },
+      replyId,
+    )
+  }
+
+  /** The author of a question waits for a letter, and that of a plain letter does not. */
+  #dismiss(id: string): Promise<void> {
+    return this.#settle(id, async (letter) => {
+      if (letter.choices === undefined) return
+      await this.#reply(letter, dismissalText).catch((error: unknown) => {
+        // The question of an assistant that has left must not stay for good.
+        if (!(error instanceof Refusal)) throw error
+      })
+    })
   }
 
   #refused(): NonNullable<Overview['refused']> {
@@ -283,13 +330,14 @@ export class LocalOwner implements MachineOwner {
     const { database, directory } = this.#parts
     const lines = database.letters.threads(threadsMax).flatMap(({ thread, count, lastMs }) => {
       const listed = this.#listed.get(thread)
-      if (listed?.letters === count && listed.lastMs === lastMs) return [listed]
+      const refused = database.letters.refusalsIn(thread).size
+      if (listed?.letters === count && listed.lastMs === lastMs) return [{ ...listed, refused }]
       const letters = database.letters.inThread(thread, 8).flatMap((row) => this.#open(row) ?? [])
       const [first] = letters
       if (first === undefined || (count === 1 && isTestLetter(first))) return []
       const between = [...new Set(letters.map(({ from }) => addressOf(directory, from)))]
       const subject = firstLine(first.subject ?? first.text)
-      return [{ id: thread, subject, between, letters: count, lastMs }]
+      return [{ id: thread, subject, between, letters: count, lastMs, refused }]
     })
     this.#listed = new Map(lines.map((line) => [line.id, line]))
     return lines

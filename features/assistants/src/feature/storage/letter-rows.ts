@@ -220,6 +220,13 @@ export class LetterRows {
     ).map(writtenOf)
   }
 
+  /** Why letters that were written here have not reached their readers, by their ids. */
+  refusalsIn(thread: string): Map<string, string> {
+    const where = `thread = ? AND +side = 'written' AND +state = 'refused'`
+    const rows = this.#database.statement(`SELECT id, note FROM letter WHERE ${where}`).all(thread)
+    return new Map(rows.map(({ id, note }) => [String(id), String(note)]))
+  }
+
   /** Moves a received letter on. Returns false if it is not in one of the states `from`. */
   move(
     { cursor }: Pick<ReceivedLetter, 'cursor'>,
