@@ -106,10 +106,9 @@ test('mail for an agent that never comes is cancelled, and all dead letters end 
   await erin.run('trust', 'add', agent)
   for (const text of ['tea', 'ale'])
     await erin.run('send', agent, 'data', text, '--receipt', 'none')
-  for (const end of ['--retry', '--remove']) {
-    assert.equal((await erin.run('outbox', '--cancel', agent)).count, 2)
-    assert.equal((await erin.run('dead-letters', end, 'all')).count, 2)
-    assert.equal((await erin.run('dead-letters')).count, 0)
-  }
+  assert.equal((await erin.run('outbox', '--cancel', agent)).count, 2)
+  assert.equal((await erin.run('dead-letters', '--retry', 'all')).count, 0)
+  assert.equal((await erin.run('dead-letters', '--remove', 'all')).count, 2)
+  assert.equal((await erin.run('dead-letters')).count, 0)
   assert.deepEqual((await erin.run('outbox')).recipients, [])
 })

@@ -2,6 +2,7 @@
 // for its handlers.
 
 import { type Clock, type Logger, ok, type Random } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
@@ -11,7 +12,13 @@ import type { Connections } from './connections/connections.ts'
 import type { Hiding } from './connections/hiding.ts'
 import type { Link } from './connections/links.ts'
 import type { Drain } from './drain.ts'
-import { type FailureCode, failureNumbers, failureOfNumber, failureOfVerdict } from './errors.ts'
+import {
+  type FailureCode,
+  failureNumbers,
+  failureOfNumber,
+  failureOfVerdict,
+  Refusal,
+} from './errors.ts'
 import { directPath } from './mailbox/direct-path.ts'
 import type { MailJudge } from './mailbox/incoming.ts'
 import { decodeMailBatch } from './mailbox/mail-codec.ts'
@@ -194,6 +201,7 @@ class StoredMessage implements Deliverable {
   readonly #end: GivenMail['end']
   #reason: ReceiptReason | undefined
   #delayMs: number | undefined
+  #detail: string | undefined
   #isReleased = false
 
   constructor({ mail, origin, end }: GivenMail, trace: string | undefined) {
@@ -215,6 +223,10 @@ class StoredMessage implements Deliverable {
     this.#delayMs = delayMs
   }
 
+  blame(error: unknown): void {
+    this.#detail = error instanceof Refusal ? error.message : exceptionFields(error).reason
+  }
+
   fail(code: number): boolean {
     this.#reason ??= reasons[failureOfNumber(code)]
     return true
@@ -223,6 +235,6 @@ class StoredMessage implements Deliverable {
   release(): void {
     if (this.#isReleased) return
     this.#isReleased = true
-    this.#end(this.#reason, this.#delayMs)
+    this.#end(this.#reason, this.#delayMs, this.#detail)
   }
 }

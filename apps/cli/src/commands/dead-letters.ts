@@ -8,6 +8,7 @@ import {
   printableReason,
   usageError,
 } from '@myelin/command'
+import type { ControlDeadLetter } from '@myelin/node'
 import { openAgentControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
@@ -20,7 +21,7 @@ export const deadLetters = defineCommand({
     retry: {
       kind: 'text',
       value: 'NUMBER',
-      describes: 'Try the mail with this number again, or all.',
+      describes: 'Try the mail with this number again, or all that is not cancelled.',
     },
     remove: {
       kind: 'text',
@@ -49,16 +50,18 @@ export const deadLetters = defineCommand({
     const isRevived = retry !== undefined
     if (number === 'all') {
       // Mail that fails again gets a new number, so the list is made first.
-      const numbers: number[] = []
-      for (let count = -1; count < numbers.length; ) {
-        count = numbers.length
-        const page = await control.call('dead-letters', { after: numbers.at(-1) ?? after }, signal)
-        for (const letter of page.letters) numbers.push(letter.number)
+      const all: ControlDeadLetter[] = []
+      for (let count = -1; count < all.length; ) {
+        count = all.length
+        const from = { after: all.at(-1)?.number ?? after }
+        all.push(...(await control.call('dead-letters', from, signal)).letters)
       }
-      for (const one of numbers)
-        await control.call('dead-letter-end', { number: one, isRevived }, signal)
-      const count = numbers.length
+      const chosen = all.filter(({ isCancelled }) => !(isRevived && isCancelled))
+      for (const one of chosen)
+        await control.call('dead-letter-end', { number: one.number, isRevived }, signal)
+      const count = chosen.length
       output.result({ count }, () => [`${isRevived ? 'tried again' : 'deleted'}: ${count}`])
+      if (count < all.length) output.note(`cancelled, and so not sent again: ${all.length - count}`)
       return 0
     }
     if (number !== undefined) {
@@ -75,14 +78,14 @@ export const deadLetters = defineCommand({
     const nameOf = await agentNaming(control, output)
     output.result({ letters, count }, function* () {
       if (letters.length > 0) {
-        const rows = letters.map(({ number: n, atMs, side, peer, type, bytes, reason }) => [
+        const rows = letters.map(({ number: n, atMs, side, peer, type, bytes, reason, detail }) => [
           String(n),
           new Date(atMs).toISOString(),
           side === 'in' ? 'from' : 'to',
           nameOf(peer),
           type,
           String(bytes),
-          printableReason(reason),
+          printableReason(detail === undefined ? reason : `${reason}: ${detail}`),
         ])
         yield* output.table(
           [['NUMBER', 'TIME', 'DIRECTION', 'AGENT', 'TYPE', 'BYTES', 'REASON'], ...rows],

@@ -27,6 +27,8 @@ export interface ControlDeadLetter extends Omit<DeadLetter, 'mail'> {
   readonly type: string
   readonly id: string
   readonly bytes: number
+  /** Set if its sender has cancelled it, so that it should not be sent again. */
+  readonly isCancelled?: true
 }
 
 export const mailPage = { after: optional(count, 0), limit: optional(whole(1, listedMailsMax)) }

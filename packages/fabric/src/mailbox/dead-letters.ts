@@ -2,6 +2,7 @@
 // They take the room of new mail until then. Only those that outlived the time that their sender
 // had set take none, and are deleted if there are too many.
 
+import { redactUrls } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hides, keepDeadPath, keptDeadPaths } from './hidden-paths.ts'
 import { expiredLettersMax } from './limits.ts'
@@ -16,11 +17,15 @@ export class DeadLetters {
   /** The numbers of the expired ones by peer, the oldest first. */
   readonly #expired = new Map<AgentId, Set<number>>()
   readonly #paths: Map<number, MailPathName>
+  /** By the numbers of the letters. The store has them as notes. */
+  readonly #details = new Map<number, string>()
   #expiredCount = 0
 
   constructor(store: MailStore) {
     this.#store = store
     this.#paths = new Map(keptDeadPaths(store))
+    for (const [key, text] of store.notes(detailPrefix))
+      this.#details.set(Number(key.slice(detailPrefix.length)), text)
     for (let after = 0; ; ) {
       const letters = store.deadLetters(after, pageMax)
       for (const letter of letters) this.#note(letter)
@@ -35,10 +40,11 @@ export class DeadLetters {
   }
 
   /** `path` is the one that outgoing mail has asked for. */
-  bury(letter: Omit<DeadLetter, 'number'>, path?: PathWish): void {
+  bury({ detail, ...letter }: Omit<DeadLetter, 'number'>, path?: PathWish): void {
     if (isExpiredLetter(letter) && this.#expiredCount >= expiredLettersMax) this.#deleteOneExpired()
     const number = this.#store.bury(letter)
     this.#note({ ...letter, number })
+    this.#keepDetail(number, detail && redactUrls(detail).slice(0, detailLengthMax).toWellFormed())
     if (!hides(path)) return
     this.#paths.set(number, path)
     keepDeadPath(this.#store, number, path)
@@ -51,7 +57,10 @@ export class DeadLetters {
 
   /** Returns the dead letters after a number, the oldest first. */
   list(after = 0, messagesMax: number = pageMax): readonly DeadLetter[] {
-    return this.#store.deadLetters(after, messagesMax)
+    return this.#store.deadLetters(after, messagesMax).map((letter) => {
+      const detail = this.#details.get(letter.number)
+      return detail === undefined ? letter : { ...letter, detail }
+    })
   }
 
   /** Removes a dead letter and returns it. */
@@ -74,6 +83,12 @@ export class DeadLetters {
     } else this.use[side].count(peer, 1, mail.payload.length)
   }
 
+  #keepDetail(number: number, detail: string | undefined): void {
+    if (detail) this.#details.set(number, detail)
+    else if (!this.#details.delete(number)) return
+    this.#store.note(detailPrefix + number, detail || undefined)
+  }
+
   #deleteOneExpired(): void {
     let most: [AgentId, Set<number>] | undefined
     for (const entry of this.#expired) if (entry[1].size > (most?.[1].size ?? 0)) most = entry
@@ -89,6 +104,7 @@ export class DeadLetters {
 
   #delete(number: number): void {
     this.#store.forget(number)
+    this.#keepDetail(number, undefined)
     if (this.#paths.delete(number)) keepDeadPath(this.#store, number, undefined)
   }
 }
@@ -99,3 +115,5 @@ export function isExpiredLetter({ mail, atMs }: Pick<DeadLetter, 'mail' | 'atMs'
 }
 
 const pageMax = 100
+const detailPrefix = 'dead-detail/'
+const detailLengthMax = 300

@@ -70,10 +70,13 @@ export interface GivenMail {
   readonly origin?: object | undefined
   /**
    * Ends the mail. Without a reason it is read; with one it will not be handled. `full` means that
-   * it has to be delivered again and did not fail. Returns whether the call counts.
+   * it has to be delivered again and did not fail. A dead letter keeps `detail`. Returns
+   * whether the call counts.
    */
-  end(reason?: ReceiptReason, delayMs?: number): boolean
+  end(reason?: ReceiptReason, delayMs?: number, detail?: string): boolean
 }
+
+type Ending = Parameters<GivenMail['end']>
 
 export class MailDispatcher {
   readonly #parts: MailDispatcherParts
@@ -298,21 +301,21 @@ export class MailDispatcher {
       mail,
       attempts: this.#attempts.get(cursor) ?? 0,
       origin: this.#parts.own.originOf(mail),
-      end: (reason, delayMs) => this.#ended(given, reason, delayMs),
+      end: (...ending) => this.#ended(given, ending),
     }
   }
 
-  #ended(given: Given, reason?: ReceiptReason, delayMs?: number): boolean {
-    if (this.#successor !== undefined) return this.#successor.#ended(given, reason, delayMs)
+  #ended(given: Given, ending: Ending): boolean {
+    if (this.#successor !== undefined) return this.#successor.#ended(given, ending)
     const { mail } = given
     const shelf = this.#shelf(mail.type)
     if (shelf.given.get(mail.cursor) !== given || this.#isClosed) return false
-    this.#attempt(() => this.#end(shelf, mail, reason, delayMs))
+    this.#attempt(() => this.#end(shelf, mail, ending))
     this.pump()
     return true
   }
 
-  #end(shelf: Shelf, mail: InboxMail, reason?: ReceiptReason, delayMs?: number): void {
+  #end(shelf: Shelf, mail: InboxMail, [reason, delayMs, detail]: Ending): void {
     const { cursor } = mail
     shelf.given.delete(cursor)
     if (reason === 'full') {
@@ -322,7 +325,7 @@ export class MailDispatcher {
     const isTransient = reason === 'handler-failed' || reason === 'handler-timeout'
     const attempts = (this.#attempts.get(cursor) ?? 0) + 1
     if (!isTransient || attempts >= this.#options.attemptsMax) {
-      this.#close(mail, reason)
+      this.#close(mail, reason, detail)
       return
     }
     this.count(cursor, attempts)
@@ -330,7 +333,7 @@ export class MailDispatcher {
   }
 
   /** The mail has been read, or becomes a dead letter. */
-  #close(mail: InboxMail, reason?: ReceiptReason): void {
+  #close(mail: InboxMail, reason?: ReceiptReason, detail?: string): void {
     const { store, quota, receipts, dead, clock, own } = this.#parts
     const { cursor, from: peer, payload } = mail
     if (!store.finish(cursor)) return
@@ -343,7 +346,7 @@ export class MailDispatcher {
     if (reason === undefined) receipts.owe(mail, 'read')
     else {
       this.#failed.take(cursor, () => true)
-      dead.bury({ side: 'in', peer, reason, atMs: clock.wallMs(), mail })
+      dead.bury({ side: 'in', peer, reason, detail, atMs: clock.wallMs(), mail })
       receipts.owe(mail, 'failed', reason)
     }
   }
@@ -369,7 +372,7 @@ export class MailDispatcher {
       let isAny = false
       for (const shelf of this.#shelves.values())
         for (const [, { mail, untilMs }] of [...shelf.given])
-          if (untilMs <= nowMs) this.#attempt(() => this.#end(shelf, mail, 'handler-timeout'))
+          if (untilMs <= nowMs) this.#attempt(() => this.#end(shelf, mail, ['handler-timeout']))
           else isAny = true
       if (isAny) this.#watchTime()
       this.pump()

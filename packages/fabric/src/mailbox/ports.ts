@@ -191,6 +191,8 @@ export interface DeadLetter {
   readonly peer: AgentId
   /** Why the mail was not handled. */
   readonly reason: string
+  /** The message of the handler's last error or refusal, or of the signal that cancelled the mail. */
+  readonly detail?: string | undefined
   /** When the mail became a dead letter, as Unix time in ms. */
   readonly atMs: number
   readonly mail: Mail

@@ -3,6 +3,7 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import { expired } from './batch-choice.ts'
+import { MailCancellation } from './cancellation.ts'
 import type { MailCarrier } from './carrier.ts'
 import type { MailOptions } from './mail-options.ts'
 import type { WantedReceipt } from './ports.ts'
@@ -54,7 +55,9 @@ export class ReceiptWaits {
   /** Returns a function that ends the observation of the signal. */
   #giveUpOn(signal: AbortSignal, lane: Lane, sequence: number): () => void {
     const onAbort = () =>
-      this.#parts.carrier.attempt(() => this.#parts.giveUp(lane, sequence, signal.reason))
+      this.#parts.carrier.attempt(() =>
+        this.#parts.giveUp(lane, sequence, new MailCancellation(signal.reason)),
+      )
     signal.addEventListener('abort', onAbort, { once: true })
     return () => signal.removeEventListener('abort', onAbort)
   }

@@ -1,8 +1,10 @@
 // Takes mail out of the outbox before its recipient has it, and keeps it as a dead letter.
 
 import type { Clock } from '@myelin/base'
+import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
+import { MailCancellation } from './cancellation.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
@@ -57,17 +59,20 @@ export class Withdrawal {
         )
       }
     }
-    this.#parts.intake.settleAll(recipient, error)
+    this.#parts.intake.settleAll(recipient, callersError(error))
     recipient.needs?.[Symbol.dispose]()
     recipient.needs = undefined
     return buried
   }
 
-  #bury(peer: AgentId, mail: Mail, { message: reason }: Error, path?: PathWish): void {
+  #bury(peer: AgentId, mail: Mail, error: Error, path?: PathWish): void {
+    const { message: reason, cause } = error
+    const isExplained = error instanceof MailCancellation && Object(cause).message !== reason
+    const detail = isExplained ? exceptionFields(cause).reason : undefined
     // If the caller sends the mail again under its key, it is a new mail.
     if (mail.isKeyed) this.#parts.keys.forget(peer, mail.id)
     this.#parts.dead.bury(
-      { side: 'out', peer, reason, atMs: this.#parts.clock.wallMs(), mail },
+      { side: 'out', peer, reason, detail, atMs: this.#parts.clock.wallMs(), mail },
       path,
     )
   }
@@ -76,7 +81,7 @@ export class Withdrawal {
   giveUp(lane: Lane, sequence: number, error: Error): void {
     const { store } = this.#parts
     const mail = this.#kept(lane, sequence)
-    this.#parts.intake.settle(lane, sequence, error)
+    this.#parts.intake.settle(lane, sequence, callersError(error))
     if (mail?.type === '') return
     if (mail === undefined && sequence > lane.left) {
       this.#giveUpWhenDurable(lane, sequence, error)
@@ -139,4 +144,8 @@ export class Withdrawal {
     const [mail] = this.#parts.store.outgoing(lane, sequence, { messagesMax: 1, bytesMax: 0 })
     return mail?.sequence === sequence ? mail : undefined
   }
+}
+
+function callersError(error: Error): Error {
+  return error instanceof MailCancellation ? (error.cause as Error) : error
 }

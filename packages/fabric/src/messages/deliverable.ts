@@ -26,6 +26,8 @@ export interface Deliverable
   readonly served?: Caller | undefined
   /** Has the message delivered again, without counting this attempt. */
   postpone?(delayMs?: number): void
+  /** Takes what the handler has thrown. It stays with this agent. */
+  blame?(error: unknown): void
   /** The sender learns the outcome although the message is no request. */
   readonly isAcknowledged?: boolean
   /** The source of the message limits how many there are at once, and keeps their order. */

@@ -158,6 +158,7 @@ export class HandlerRuns {
 
   #settle(message: Deliverable, input: Input, error: unknown, text?: string): void {
     const code = error instanceof FabricError ? error.code : undefined
+    message.blame?.(error)
     // However a cancelled handler ends, that is no fault, and its caller must not fill the log.
     if (message.served?.isCancelled) this.#counts.unanswered += 1
     else if (error instanceof Refusal)

@@ -2,7 +2,7 @@
 
 import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/base'
 import { listedMailsMax } from '@myelin/door'
-import type { InboxMail } from '@myelin/fabric'
+import { type InboxMail, isCancelledLetter, MailCancellation } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { faultKindOf } from '@myelin/storage'
 import { withoutTextMark } from '@myelin/wire/values'
@@ -55,7 +55,7 @@ export const mailCalls: MailCalls = {
   }),
   'outbox-cancel': async ({ to }, { agent }) => {
     const reason = new NodeError('NODE_PEER', 'the mail was cancelled', { kind: 'usage' })
-    return { count: await agent.mail.box.giveUp(targetOf(agent, to), reason) }
+    return { count: await agent.mail.box.giveUp(targetOf(agent, to), new MailCancellation(reason)) }
   },
   'dead-letters': ({ after = 0, limit = listedMailsMax }, { agent }) => {
     const letters = soundBox(agent).deadLetters(after, Math.min(limit, listedMailsMax))
@@ -64,6 +64,7 @@ export const mailCalls: MailCalls = {
       type: mail.type,
       id: hexEncode(mail.id),
       bytes: mail.payload.length,
+      ...(isCancelledLetter(letter) && { isCancelled: true as const }),
     }))
     return { letters: shown, count: agent.mail.box.stats.deadLetters }
   },

@@ -17,7 +17,7 @@ type Parts = Pick<CallParts, 'agent' | 'clock' | 'signal'> & { readonly rights: 
 
 export const coreCalls: MethodCalls<DoorMethodTypes, Parts> = {
   health: (_params, { agent }) => agent.health(),
-  'dead-letters': mailCalls['dead-letters'],
+  'dead-letters': listDeadLetters,
   'dead-letter-end': endDeadLetter,
   'dead-letter-read': readDeadLetters,
   broadcast,
@@ -29,6 +29,17 @@ export const coreCalls: MethodCalls<DoorMethodTypes, Parts> = {
   },
   disconnect,
   'type-add': addType,
+}
+
+/** What the handler of a feature has thrown may quote its mail, which only the owner reads. */
+async function listDeadLetters(
+  params: DoorMethodTypes['dead-letters']['params'],
+  parts: Parts,
+): Promise<DoorMethodTypes['dead-letters']['result']> {
+  const { letters, count } = await mailCalls['dead-letters'](params, parts)
+  const isHidden = (type: string) => !parts.rights.isOwner && isFeatureType(parts.agent.types, type)
+  const shown = letters.map((one) => (isHidden(one.type) ? { ...one, detail: undefined } : one))
+  return { letters: shown, count }
 }
 
 async function* readDeadLetters(

@@ -84,7 +84,7 @@ export function deadLetterLine(count: number): FeatureHealth {
   const line = { about: 'mail', check: 'dead-letters', figures: { dead_letters: count } }
   if (count === 0) return { ...line, state: 'ok', says: 'no dead letters' }
   const says = `${counted(count, 'dead letter')}: mail that could not be delivered or handled`
-  const mend = 'list them, then use --retry or --remove: myelin dead-letters'
+  const mend = 'retry or delete each of them; list them with: myelin dead-letters'
   return { ...line, state: 'warning', says, mend }
 }
 
