@@ -8,6 +8,8 @@ export interface ConsoleMachine {
   readonly agent: AgentId
   readonly name: string
   readonly isConnected: boolean
+  /** It has a session, but does not answer. */
+  readonly isSilent?: boolean | undefined
   readonly address?: string | undefined
   readonly version?: string | undefined
   /** Missing if there has been none. */
@@ -22,14 +24,19 @@ export interface ConsoleMail {
     readonly messages: number
     readonly reason: string
   }[]
-  /** The oldest ones, without their content. `agent` is the sender or the recipient. */
+  /** The oldest ones. `agent` is the sender or the recipient. */
   readonly deadLetters: readonly {
     readonly number: number
     readonly side: 'in' | 'out'
     readonly agent: AgentId
     readonly name: string
     readonly type: string
+    readonly bytes: number
+    /** In words, with what the handler has said. */
     readonly reason: string
+    readonly isCancelled: boolean
+    /** The beginning of the payload. It is missing for the mail of a feature. */
+    readonly content?: { readonly text: string; readonly isWhole: boolean }
     readonly atMs: number
   }[]
   readonly deadLetterCount: number
@@ -46,7 +53,7 @@ export interface ConsoleState {
 export interface AgentConsole {
   /** Asks no peer. */
   look(): Promise<ConsoleState>
-  /** Sends or delivers a dead letter again, or deletes it. Resolves with false if there is none with this number. */
+  /** Sends or delivers a dead letter again, or deletes it. Resolves with false if there is none with this number, and rejects the retry of cancelled mail. */
   endDeadLetter(number: number, isRevived: boolean): Promise<boolean>
   /** Ends the pause before the next attempt. Returns false if no mail waits for this agent. */
   retryOutbox(agent: AgentId): boolean

@@ -18,6 +18,7 @@
  */
 
 export type { MethodTypes } from '@myelin/command'
+export { answerMs } from './answer-time.ts'
 export { registerBytes } from './byte-types.ts'
 export { doorLocksOf, type HeldLock, lockOption } from './control/door-locks.ts'
 export { parameterFault, peerFault, quoted } from './control/faults.ts'
@@ -94,6 +95,7 @@ export {
 export { forwardTo } from './forward.ts'
 export { givenName } from './given-name.ts'
 export type { FeatureHome, FeatureHost, FeatureJudge, IsolatedCalls, Isolation } from './host.ts'
+export { plainReason } from './plain-reason.ts'
 export type { DoorMethods, DoorReading, ProgramDoor } from './program-door.ts'
 export { agentIdForm } from './settings/agent-id-form.ts'
 export {

@@ -165,6 +165,15 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#core?.liveness.isHeldBack ?? false
   }
 
+  get heardMs(): number {
+    const numbers = this.#numbers
+    return (numbers === undefined ? this.#awake().liveness : unpackNumbers(numbers)).lastHeardMs
+  }
+
+  get unansweredMs(): number {
+    return this.#core?.liveness.unansweredMs ?? 0
+  }
+
   takeExpectedBytes(): number {
     return this.#core?.streams.takeExpectedBytes() ?? 0
   }

@@ -57,6 +57,10 @@ export interface Session extends AsyncDisposable {
   readonly isPadded?: boolean
   /** True for some seconds after either side has called `holdBack`. */
   readonly isHeldBack: boolean
+  /** When the last record of the peer arrived, on the monotonic clock. */
+  readonly heardMs: number
+  /** For how long a ping has waited while nothing arrived, in ms; 0 if none waits. */
+  readonly unansweredMs: number
   /** Tells the peer that its messages wait on purpose, so that it does not take the session for stuck. */
   holdBack(): void
   /** Copies the payloads of queued messages. Call it if you reuse their memory without waiting for `drain`. */

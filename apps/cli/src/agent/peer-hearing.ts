@@ -1,10 +1,8 @@
 // Finds out whether peers still answer. If a machine loses its network, its session stays open
 // until several heartbeats are missing. To know sooner, you have to ping the peer.
 
+import { answerMs } from '@myelin/feature'
 import type { AgentControl } from './agent-control.ts'
-
-/** A peer that answers at all does so within this time, even from the other side of the earth. */
-export const answerMs = 1500
 
 /** Returns the round-trip time, or null if no answer comes in time. */
 export async function pingPeer(

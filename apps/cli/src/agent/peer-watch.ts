@@ -3,9 +3,10 @@
 import { sleep } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { liveBlock, type Output, printable } from '@myelin/command'
+import { answerMs } from '@myelin/feature'
 import type { ControlMethods } from '@myelin/node'
 import type { AgentControl } from './agent-control.ts'
-import { answerMs, PeerHearing, pingPeer } from './peer-hearing.ts'
+import { PeerHearing, pingPeer } from './peer-hearing.ts'
 import { peerTable } from './peer-table.ts'
 
 type Peers = ControlMethods['peers']['result']

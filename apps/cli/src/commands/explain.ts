@@ -12,9 +12,10 @@ import {
   wrapText,
 } from '@myelin/command'
 import type { PunchOutcome, PunchWay, RouteCost } from '@myelin/fabric'
+import { answerMs } from '@myelin/feature'
 import { type AgentControl, openCallerControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
-import { answerMs, pingPeer } from '../agent/peer-hearing.ts'
+import { pingPeer } from '../agent/peer-hearing.ts'
 
 export const explain = defineCommand({
   name: 'explain',

@@ -1,9 +1,10 @@
 // myelin peers: lists connected peers and other agents that are known.
 
 import { agentOptions, defineCommand, usageError } from '@myelin/command'
+import { answerMs } from '@myelin/feature'
 import { type AgentControl, openDaemonControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
-import { answerMs, pingPeer } from '../agent/peer-hearing.ts'
+import { pingPeer } from '../agent/peer-hearing.ts'
 import { type ListedPeer, peerTable } from '../agent/peer-table.ts'
 import { watchPeers } from '../agent/peer-watch.ts'
 

@@ -96,9 +96,13 @@ function machineLines(
   spanText: (ms: number) => string,
 ): string[] {
   const rows = machines
-    .toSorted((a, b) => (b.lastContactMs ?? 0) - (a.lastContactMs ?? 0))
+    .toSorted(
+      (a, b) =>
+        Number(b.isConnected) - Number(a.isConnected) ||
+        (b.lastContactMs ?? 0) - (a.lastContactMs ?? 0),
+    )
     .slice(0, machinesShown)
-    .map(({ agent, name, isConnected, address, version, lastContactMs }) => {
+    .map(({ agent, name, isConnected, isSilent, address, version, lastContactMs }) => {
       const away =
         lastContactMs === undefined
           ? 'not connected'
@@ -106,7 +110,7 @@ function machineLines(
       return [
         printable(name || agent, 52),
         `version ${printable(version ?? 'unknown')}`,
-        isConnected ? 'connected' : away,
+        isSilent ? `no answer, ${away}` : isConnected ? 'connected' : away,
         printable(address?.replace(`/p2p/${agent}`, '') ?? 'no address', 80),
       ]
     })

@@ -105,6 +105,7 @@ function Machine({
         <Button
           deed={decision(agent, carrier, !isAccepted)}
           label={isAccepted ? 'Refuse' : 'Accept'}
+          kind={isAccepted ? 'destructive' : 'plain'}
           about={`the owner of ${name}`}
         />
       )}
@@ -126,7 +127,8 @@ function fingerprintOf(ownerId: string): string {
   return ownerId.slice(-20).replace(/.{4}(?!$)/g, '$&-')
 }
 
-function contactOf({ isConnected, lastContactMs }: ConsoleMachine): string {
+function contactOf({ isConnected, isSilent, lastContactMs }: ConsoleMachine): string {
+  if (isSilent) return 'not answering'
   if (isConnected) return 'connected'
   return lastContactMs === undefined
     ? 'not connected'

@@ -1,11 +1,18 @@
 // Mail that has not arrived: what waits in the outbox, and dead letters.
 
+import type { NamedParts } from '@myelin/dashboard'
+import type { ViewFact } from '@myelin/feature'
 import type { VNode } from 'preact'
 import { Panel } from '../blocks/block.tsx'
 import { Card } from '../blocks/card.tsx'
+import { Cards, useCardSlots } from '../blocks/cards.tsx'
 import { Button, Fault } from '../blocks/controls.tsx'
+import { Listing } from '../blocks/listing.tsx'
+import { Facts } from '../blocks/phrase.tsx'
 import { type Deed, state } from '../store.ts'
 import { counted, nameOf } from '../words.ts'
+
+type Letter = NamedParts['undelivered']['deadLetters'][number]
 
 export function Outbox(): VNode | null {
   const { outbox = [] } = state.news.undelivered ?? {}
@@ -39,54 +46,72 @@ export function Outbox(): VNode | null {
 
 export function DeadLetters(): VNode | null {
   const { deadLetters = [], deadLetterCount = 0 } = state.news.undelivered ?? {}
-  if (deadLetters.length === 0) return null
+  const slots = useCardSlots(deadLetters, ({ number }) => number)
+  if (slots.length === 0) return null
   const hidden = deadLetterCount - deadLetters.length
   return (
     <Panel title="Undelivered mail" isBare>
-      {deadLetters.map((letter) => {
-        const { number, side, type, reason, atMs } = letter
-        const about = `dead letter ${number}`
-        const deed = (call: string, done: string): Deed<null> => ({
-          about,
-          call,
-          given: { number },
-          notice: `Dead letter ${number} ${done}.`,
-        })
-        const title = (
-          <>
-            {number} {side === 'in' ? 'from' : 'to'} <bdi>{nameOf(letter)}</bdi>
-          </>
-        )
-        return (
-          <Card key={number} kind="Dead letter" tone="bad" title={title} atMs={atMs}>
-            <p>
-              <code>{type}</code>: <bdi>{reason}</bdi>
-            </p>
-            <div class="actions">
-              <Button
-                deed={deed(
-                  'retryDeadLetter',
-                  `is back in the ${side === 'in' ? 'inbox' : 'outbox'}`,
-                )}
-                label="Retry"
-                about={about}
-              />
-              <Button
-                deed={deed('deleteDeadLetter', 'is deleted')}
-                label="Delete"
-                confirm="Delete for good"
-                about={about}
-              />
-              <Fault about={about} />
-            </div>
-          </Card>
-        )
-      })}
+      <Cards of={slots}>{(letter) => <DeadLetter letter={letter} />}</Cards>
       {hidden > 0 && (
         <p class="quiet below">
-          {hidden} more: <code>myelin dead-letters</code>
+          {hidden} more follow when these are retried or deleted. <code>myelin dead-letters</code>{' '}
+          lists all.
         </p>
       )}
     </Panel>
+  )
+}
+
+function DeadLetter({ letter }: { readonly letter: Letter }): VNode {
+  const { number, side, type, bytes, reason, content, isCancelled, atMs } = letter
+  const about = `dead letter ${number}`
+  const deed = (call: string, done: string): Deed<null> => ({
+    about,
+    call,
+    given: { number },
+    notice: `Dead letter ${number} ${done}.`,
+  })
+  const title = (
+    <>
+      {number} {side === 'in' ? 'from' : 'to'} <bdi>{nameOf(letter)}</bdi>
+    </>
+  )
+  const facts: ViewFact[] = [
+    ['Reason', reason],
+    ['Type', { text: type, isCode: true }],
+    ['Size', [{ bytes }, content?.isWhole === false ? ', of which the beginning is shown' : '']],
+  ]
+  return (
+    <Card
+      kind={isCancelled ? 'Cancelled mail' : 'Dead letter'}
+      tone={isCancelled ? 'quiet' : 'bad'}
+      title={title}
+      atMs={atMs}
+    >
+      <Facts facts={facts} />
+      {content === undefined ? (
+        <p class="quiet">It belongs to a feature of the agent, so its content is not shown.</p>
+      ) : (
+        <Listing of={{ kind: 'code', text: content.text }} label={`Content of ${about}`} />
+      )}
+      <div class="actions">
+        {!isCancelled && (
+          <Button
+            deed={deed('retryDeadLetter', `is back in the ${side === 'in' ? 'inbox' : 'outbox'}`)}
+            label="Retry"
+            kind="primary"
+            about={about}
+          />
+        )}
+        <Button
+          deed={deed('deleteDeadLetter', 'is deleted')}
+          label="Delete"
+          kind="destructive"
+          confirm="Delete for good"
+          about={about}
+        />
+        <Fault about={about} />
+      </div>
+    </Card>
   )
 }

@@ -13,12 +13,17 @@ const height = 260
 const margin = 32
 /** More names than this would cover each other. */
 const namesMax = 24
+/** A picture of two agents says nothing that the list does not. */
+const agentsMin = 3
 
 let lastPlaces = new Map<string, Place | undefined>()
 
 export function Mesh(): VNode | null {
   const { graph } = state.news
-  return useMemo(() => (graph && graph.agents.length > 1 ? pictureOf(graph) : null), [graph])
+  return useMemo(
+    () => (graph && graph.agents.length >= agentsMin ? pictureOf(graph) : null),
+    [graph],
+  )
 }
 
 function pictureOf({ agents, links, agentCount, linkCount }: MeshGraph): VNode {

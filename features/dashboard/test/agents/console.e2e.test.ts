@@ -14,7 +14,6 @@ import {
 } from '@myelin/fixtures/assistants/dashboard-scene'
 import { MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
-import { eventually } from '@myelin/testkit'
 
 const inChromium = { skip: withoutChromium }
 
@@ -74,16 +73,9 @@ test(
       addedMs: 0,
     })
     const { box } = agent.mail
-    for (let i = 0; i < 3; i += 1) {
-      const stop = new AbortController()
-      const sending = box.send(away.id, 'text', new Uint8Array(1), {
-        receipt: 'stored',
-        signal: stop.signal,
-      })
-      await eventually(() => box.stats.outbox.length > 0)
-      stop.abort(new Error('given up'))
-      await assert.rejects(sending)
-    }
+    for (let i = 0; i < 3; i += 1)
+      await box.send(away.id, 'text', new Uint8Array(1), { receipt: 'none' })
+    await box.giveUp(away.id, new Error('given up'))
     const page = await openDashboard(await openBrowser(t), machine)
     const button = (name: string) => page.getByRole('button', { name })
     await button('Delete: dead letter 1').click()

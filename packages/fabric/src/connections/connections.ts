@@ -323,9 +323,10 @@ export class Connections {
       this.#parts.log.record({ kind: 'session-broken', severity: 'alert', agent, detail })
     }
     const { stats } = session
-    const durationMs = this.#parts.environment.clock.monotonicMs() - link.openedMs
+    const nowMs = this.#parts.environment.clock.monotonicMs()
+    const [durationMs, silentMs] = [nowMs - link.openedMs, nowMs - session.heardMs]
     const { code, message: reason } = error
-    this.events.tell({ kind: 'disconnected', agent, durationMs, stats, code, reason })
+    this.events.tell({ kind: 'disconnected', agent, durationMs, silentMs, stats, code, reason })
     this.pool.ended()
     if (this.links.get(agent) === undefined) this.keeper.ended(agent, error.code, error.message)
     this.#parts.changed(agent)

@@ -97,6 +97,8 @@ export type PeerEvent =
       readonly kind: 'disconnected'
       readonly agent: AgentId
       readonly durationMs: number
+      /** For how long nothing had arrived from the peer, in ms. */
+      readonly silentMs: number
       readonly stats: SessionStats
       readonly code: string
       readonly reason: string

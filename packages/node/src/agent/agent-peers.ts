@@ -12,6 +12,7 @@ import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
 import { type PostQuantumPins, readFingerprint } from '../admission/post-quantum-pins.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
+import { isStop } from '../health/contacts.ts'
 import type { TrustedPeer } from './create-options.ts'
 
 export interface FirstTrustParts {
@@ -67,16 +68,20 @@ export async function endFormerPeers(
 
 /** A session proves its peer, so the peer's record says where it can be found again. */
 export function rememberPeers(agent: AgentCore, logger: Logger): void {
-  const { fabric, memory } = agent
+  const { fabric, memory, contacts } = agent
+  const failureOf = (id: AgentId) => (error: unknown) =>
+    logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
   memory.spare((id) => isChosen(agent, id))
   fabric.targets.spare(peerRoomOf(agent))
   fabric.watchPeers((event) => {
+    if (event.kind === 'disconnected' && isStop(event) && contacts.isTemporary(event.agent)) {
+      const endedMs = Math.floor(contacts.of(event.agent).endedMs ?? 0)
+      memory.noteEnd(event.agent, endedMs).catch(failureOf(event.agent))
+    }
     if (event.kind !== 'connected') return
     const { agent: id, name } = event.peer
     followNaming(agent, id, name)
-    rememberPeer(agent, id, name).catch((error) => {
-      logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
-    })
+    rememberPeer(agent, id, name).catch(failureOf(id))
   })
 }
 

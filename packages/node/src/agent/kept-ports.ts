@@ -103,6 +103,6 @@ function movedLine(wanted: number, port: number): HealthLine {
     check: 'port',
     state: 'warning',
     says: `port ${wanted} was taken, so the agent listens on port ${port}; peers that know only the usual port cannot call it`,
-    mend: `free port ${wanted} and restart the agent, or name port ${port} with --listen`,
+    mend: `free port ${wanted} and restart the agent, or name port ${port} in the setting listen`,
   }
 }

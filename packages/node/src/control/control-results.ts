@@ -17,11 +17,13 @@ export interface ControlMachine {
   /** Empty if it is not known. */
   readonly name: string
   readonly isConnected: boolean
+  /** Set if it has a session, in which a ping is overdue. */
+  readonly isSilent?: true
   /** That of its session, or else a known one: if possible, one that works from other machines. */
   readonly address?: string | undefined
   /** Its release of Myelin, if it has said so. */
   readonly version?: string | undefined
-  /** Unix time in ms: now while it is connected. Missing if it has had no session since the start. */
+  /** When its last record arrived, as Unix time in ms. Missing if it has had no session since the start. */
   readonly lastContactMs?: number | undefined
 }
 

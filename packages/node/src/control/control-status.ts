@@ -35,15 +35,16 @@ export function statusOf(parts: ControlParts): ControlStatus {
   }
 }
 
-function machinesOf({ agent, clock }: ControlParts): ControlMachine[] {
+function machinesOf({ agent }: ControlParts): ControlMachine[] {
   return knownMachines(agent)
     .slice(0, machinesMax)
-    .map(({ id, name, session, version, address, contact }) => ({
+    .map(({ id, name, session, isSilent, version, address, heardMs }) => ({
       agent: id,
       name,
       isConnected: session !== undefined,
+      ...(isSilent && { isSilent }),
       version,
       address,
-      lastContactMs: session === undefined ? contact.endedMs : clock.wallMs(),
+      lastContactMs: heardMs,
     }))
 }

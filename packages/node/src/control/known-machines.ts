@@ -2,6 +2,7 @@
 
 import { redactAddresses } from '@myelin/base'
 import { isNearAddress } from '@myelin/fabric'
+import { answerMs } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { tunnelTarget } from '@myelin/transport'
@@ -16,6 +17,10 @@ export interface KnownMachine {
   /** Empty if it is not known. */
   readonly name: string
   readonly session: Session | undefined
+  /** Whether it has a session in which it does not answer. */
+  readonly isSilent: boolean
+  /** When its last record arrived, as Unix time in ms. */
+  readonly heardMs: number | undefined
   readonly version: string | undefined
   /** That of its session, or else the best known one. It is redacted. */
   readonly address: string | undefined
@@ -26,7 +31,7 @@ export interface KnownMachine {
 
 /** Those that are connected, trusted or found, and the `others`. */
 export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = []): KnownMachine[] {
-  const { fabric, contacts } = coreOf(agent)
+  const { fabric, contacts, memory } = coreOf(agent)
   const sessions = fabric.sessions()
   const found = new Map(
     knownAgents(agent).flatMap((one) => (one.state === 'left' ? [] : [[one.agent, one]])),
@@ -35,16 +40,19 @@ export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = [])
   const ids = new Set([...sessions.keys(), ...trusted, ...found.keys(), ...others])
   ids.delete(agent.id)
   return [...ids].map((id) => {
-    const session = sessions.get(id)
+    const [session, contact] = [sessions.get(id), contacts.of(id)]
     const address = session?.remoteAddress ?? bestOf(fabric.known(id)?.addresses ?? [])
     return {
       id,
       name: knownName(agent, id) || session?.peer.name || (found.get(id)?.name ?? ''),
       session,
+      isSilent:
+        session !== undefined && session.unansweredMs > Math.max(answerMs, session.outageMs),
+      heardMs: session ? contacts.heardIn(session) : (contact.heardMs ?? memory.get(id)?.endedMs),
       version: contacts.versionOf(id),
       address: address && redactAddresses(address),
       meshState: found.get(id)?.state,
-      contact: contacts.of(id),
+      contact,
     }
   })
 }

@@ -5,6 +5,7 @@
 import { givenName } from '@myelin/feature'
 import { type AgentId, agentNameText, readAgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { knownName } from './known-name.ts'
 
 /** The names of all peers at one moment. */
 export class PeerNames {
@@ -27,10 +28,19 @@ export class PeerNames {
     return isShared || readAgentId(claimed) !== undefined ? '' : claimed
   }
 
-  /** The same, or else the end of the id. */
+  /** The same, or else the end of the id. That follows a name which only other claims contest. */
   shown(id: AgentId, claimed: string): string {
-    return this.of(id, claimed) || id.slice(-8)
+    const name = this.of(id, claimed)
+    if (name !== '') return name
+    const bearers = [...(this.#bearers?.get(agentNameText(claimed)) ?? [])]
+    const isGiven = (one: AgentId) => one === this.#agent.id || givenName(this.#agent, one) !== ''
+    const isHarmless =
+      claimed !== '' && readAgentId(claimed) === undefined && !bearers.some(isGiven)
+    return isHarmless ? `${claimed} …${id.slice(-8)}` : id.slice(-8)
   }
+
+  /** `shown`, with the name that the agent knows. */
+  readonly nameOf = (id: AgentId): string => this.shown(id, knownName(this.#agent, id))
 
   /**
    * Copies plain data, and corrects the `name` of every object that also has an `agent`. Such objects

@@ -1,13 +1,14 @@
 // The agent as the dashboard shows it to an operator. It reads what the control methods give `myelin status`.
 
 import type { Clock } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
+import { isCancelledLetter } from '@myelin/fabric'
+import { parameterFault, plainReason, type ViewRequest } from '@myelin/feature'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { mailCalls } from '../control/control-mail.ts'
 import { statusOf } from '../control/control-status.ts'
-import { knownName } from '../control/known-name.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
+import { showDeadLetter } from './dead-letter-list.ts'
 
 type AgentConsole = Awaited<ReturnType<PartsOf<BuiltInFeature, 'daemon'>['openConsole']>>
 
@@ -16,14 +17,17 @@ const deadLettersShownMax = 20
 export function daemonConsole(agent: NodeAgent, clock: Clock): AgentConsole {
   const parts = { agent, clock, signal: new AbortController().signal }
   const { box } = agent.mail
-  const named = (id: AgentId) => ({ agent: id, name: knownName(agent, id) })
-  const mail = async () => {
+  const mail = async (nameOf: ViewRequest['nameOf']) => {
     const { recipients } = await mailCalls.outbox({}, parts)
-    const dead = await mailCalls['dead-letters']({ limit: deadLettersShownMax }, parts)
+    const dead = box.deadLetters(0, deadLettersShownMax)
     return {
-      outbox: recipients,
-      deadLetters: dead.letters.map(({ peer, ...letter }) => ({ ...letter, ...named(peer) })),
-      deadLetterCount: dead.count,
+      outbox: recipients.map((one) => ({
+        ...one,
+        name: nameOf(one.agent),
+        reason: plainReason(one.reason, nameOf),
+      })),
+      deadLetters: dead.map((one) => showDeadLetter(one, { types: agent.types, nameOf })),
+      deadLetterCount: box.stats.deadLetters,
     }
   }
   return {
@@ -31,18 +35,31 @@ export function daemonConsole(agent: NodeAgent, clock: Clock): AgentConsole {
       agent.refreshHome()
       const { lines } = await agent.health()
       const { name, version = '', machines = [] } = statusOf(parts)
-      return new PeerNames(agent).within({
+      const names = new PeerNames(agent)
+      const { nameOf } = names
+      return {
         self: { name, version },
-        health: lines.map(({ figures: _, ...line }) => line),
-        // The time of a connected one is now, which would make every look a change.
-        peers: machines.map((one) =>
-          one.isConnected ? { ...one, lastContactMs: undefined } : one,
+        health: lines.map(({ figures: _, ...line }) => ({
+          ...line,
+          says: plainReason(line.says, nameOf),
+        })),
+        // The time of one that answers would make every look a change.
+        peers: names.within(
+          machines.map((one) =>
+            one.isConnected && !one.isSilent ? { ...one, lastContactMs: undefined } : one,
+          ),
         ),
         // The report says why a mailbox cannot be read, and has to reach the page all the more.
-        mail: await mail().catch(() => ({ outbox: [], deadLetters: [], deadLetterCount: 0 })),
-      })
+        mail: await mail(nameOf).catch(() => ({ outbox: [], deadLetters: [], deadLetterCount: 0 })),
+      }
     },
-    endDeadLetter: (number, isRevived) => (isRevived ? box.revive(number) : box.forget(number)),
+    endDeadLetter: async (number, isRevived) => {
+      if (!isRevived) return await box.forget(number)
+      const [letter] = box.deadLetters(number - 1, 1)
+      if (letter?.number === number && isCancelledLetter(letter))
+        throw parameterFault('this mail was cancelled, so it is not sent again')
+      return await box.revive(number)
+    },
     retryOutbox: (to) => {
       const isWaiting = box.stats.outbox.some((one) => one.to === to)
       if (isWaiting) box.pathsChanged(to)

@@ -129,7 +129,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   try {
     metrics = await openMetrics(agent, logger)
     services = await runnerOf(agent).serve({
-      ...featureDaemon(agent, clock),
+      ...featureDaemon(agent, clock, keeper),
       ...own,
     } satisfies PartsOf<BuiltInFeature, 'daemon'>)
     control = await serveControl(agent, {

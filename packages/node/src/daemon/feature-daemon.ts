@@ -10,6 +10,7 @@ import type { ControlMethod } from '../control/control-protocol.ts'
 import { knownName } from '../control/known-name.ts'
 import { callControlMethod } from '../control/method-table.ts'
 import { NetworkEvents } from '../control/network-events.ts'
+import type { PeerKeeper } from '../control/peer-keeper.ts'
 import { PeerNames } from '../control/peer-names.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
@@ -33,12 +34,13 @@ export interface OwnDaemon {
   startInside(inner: InnerDaemon): Promise<{ close(): Promise<void> }>
 }
 
-export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyof OwnDaemon> {
+export function featureDaemon(
+  agent: NodeAgent,
+  clock: Clock,
+  keeper?: PeerKeeper,
+): Omit<Needed, keyof OwnDaemon> {
   let machines: Promise<DashboardView> | undefined
-  const names = (): ViewRequest['nameOf'] => {
-    const known = new PeerNames(agent)
-    return (id) => known.shown(id, knownName(agent, id))
-  }
+  const names = (): ViewRequest['nameOf'] => new PeerNames(agent).nameOf
   return {
     version: ownVersion,
     openControl: () => {
@@ -58,7 +60,9 @@ export function featureDaemon(agent: NodeAgent, clock: Clock): Omit<Needed, keyo
     sections: () => runnerOf(agent).dashboard(names()),
     supplied: async () => {
       const view = (): Promise<DashboardView> => {
-        machines ??= import('./machines-view.ts').then((one) => one.machinesView(agent, clock))
+        machines ??= import('./machines-view.ts').then((one) =>
+          one.machinesView({ agent, clock, ...(keeper && { keeper }) }),
+        )
         return machines
       }
       return [{ name: 'machines', title: 'Machines', view }, ...(await runnerOf(agent).supplied())]

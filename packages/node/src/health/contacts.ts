@@ -4,7 +4,7 @@
 import { type Clock, RecentMap } from '@myelin/base'
 import type { Fabric, PeerEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { Releases } from '@myelin/session'
+import type { Releases, Session } from '@myelin/session'
 
 export interface Failure {
   readonly code: string
@@ -14,6 +14,8 @@ export interface Failure {
 export interface Contact {
   /** When the last session ended, as Unix time in ms. */
   readonly endedMs?: number | undefined
+  /** When the last record of that session arrived, as Unix time in ms. */
+  readonly heardMs?: number | undefined
   readonly ending?: Failure | undefined
   /** Bytes of the sessions that have ended. */
   readonly bytesSent?: number
@@ -38,6 +40,11 @@ const untried = {
   dials: undefined,
 } as const
 
+/** Whether a session has ended because the peer's agent closed. Only then does the peer give no reason. */
+export function isStop(ending: Failure | undefined): boolean {
+  return ending?.code === 'SESSION_GOING_AWAY' && ending.reason.endsWith('(as the peer says)')
+}
+
 export class Contacts {
   /** When the agent started, as Unix time in ms. */
   readonly startedMs: number
@@ -54,6 +61,12 @@ export class Contacts {
 
   of(agent: AgentId): Contact {
     return this.#contacts.peek(agent) ?? {}
+  }
+
+  /** When the last record of a session arrived, to a tenth of a second so that it stays the same. */
+  heardIn(session: Pick<Session, 'heardMs'>): number {
+    const startMs = Math.round((this.#clock.wallMs() - this.#clock.monotonicMs()) / 100) * 100
+    return Math.min(Math.round(startMs + session.heardMs), this.#clock.wallMs())
   }
 
   /** The release of Myelin that the peer named in its last session, if it did. */
@@ -93,7 +106,8 @@ export class Contacts {
     if (event.kind === 'disconnected') {
       const bytesSent = (before.bytesSent ?? 0) + event.stats.bytesSent
       const bytesReceived = (before.bytesReceived ?? 0) + event.stats.bytesReceived
-      return { ...untried, endedMs: nowMs, ending: { code, reason }, bytesSent, bytesReceived }
+      const times = { endedMs: nowMs, heardMs: Math.round(nowMs - event.silentMs) }
+      return { ...untried, ...times, ending: { code, reason }, bytesSent, bytesReceived }
     }
     if (event.kind !== 'reconnecting') return undefined
     const sinceMs = before.failing?.sinceMs ?? this.#clock.monotonicMs()

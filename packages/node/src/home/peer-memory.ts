@@ -13,6 +13,8 @@ import { rememberedPeersMax } from './limits.ts'
 export interface RememberedPeer extends KnownPeer {
   /** True if this agent joined the peer's swarm with a token. A daemon stays connected to such a peer. */
   readonly isJoined: boolean
+  /** When a program without a home has said that it ends, as Unix time in ms. Its key has ended with it. */
+  readonly endedMs?: number
 }
 
 const addressesMax = 16
@@ -88,6 +90,12 @@ export class PeerMemory {
     await this.#written(this.#document.put(peer.agent, next))
   }
 
+  /** Marks a remembered peer as an ended program, until it is remembered anew. */
+  async noteEnd(agent: AgentId, endedMs: number): Promise<void> {
+    const old = this.get(agent)
+    if (old !== undefined) await this.#written(this.#document.put(agent, { ...old, endedMs }))
+  }
+
   /** Returns false if nothing was known. */
   async forget(agent: AgentId): Promise<boolean> {
     const { wasThere, durable } = this.#document.remove(agent)
@@ -135,7 +143,10 @@ function parsePeers(value: unknown): RememberedPeer[] {
 
 function parsePeer(value: unknown): RememberedPeer | undefined {
   if (typeof value !== 'object' || value === null) return undefined
-  const { agent, name, addresses, staticKey, sequence, isJoined } = value as Record<string, unknown>
+  const { agent, name, addresses, staticKey, sequence, isJoined, endedMs } = value as Record<
+    string,
+    unknown
+  >
   const parsed = typeof agent === 'string' ? parseAgentId(agent) : undefined
   if (parsed?.ok !== true || typeof isJoined !== 'boolean') return undefined
   if (name !== undefined && typeof name !== 'string') return undefined
@@ -145,7 +156,8 @@ function parsePeer(value: unknown): RememberedPeer | undefined {
   if (staticKey !== undefined && key?.length !== staticKeyBytes) return undefined
   // Older files name none.
   if (sequence !== undefined && !isSequence(sequence)) return undefined
-  return { agent: parsed.value, name, addresses, staticKey: key, sequence, isJoined }
+  const end = isSequence(endedMs) && { endedMs }
+  return { agent: parsed.value, name, addresses, staticKey: key, sequence, isJoined, ...end }
 }
 
 function isSequence(value: unknown): value is number {

@@ -16,7 +16,7 @@ import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } fr
 import { eventually, freePort } from '@myelin/testkit'
 import { coreOf } from '../../src/control/known-machines.ts'
 
-const column = { state: 0, path: 1, trip: 2, traffic: 3, version: 4, roles: 5, expiry: 6, note: 7 }
+const column = { state: 0, contact: 2, path: 3, expiry: 7, roles: 6, note: 8 }
 const trust = (agent: NodeAgent, peer: AgentId, name: string) =>
   agent.trust.add({ agent: peer, name, roles: ['member'], source: 'manual', addedMs: 0 })
 const someId = () => AgentKeys.generate(systemRandom).agent
@@ -38,12 +38,13 @@ async function boot(t: TestContext, name: string, options: CreateAgentOptions = 
 test('a direct peer has its round trip, version and roles, and the traffic of all its sessions', async (t) => {
   const ann = await boot(t, 'ann', { listen: loopback })
   const { view, cell, rows, act } = await machinesOf(ann)
-  assert.equal(await view.isUsed(), false)
+  assert.equal(await (await machinesOf(await boot(t, 'alone'))).view.isUsed(), false)
+  assert.equal(await view.isUsed(), true)
   const bob = await boot(t, 'bob', { listen: loopback })
   await bob.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
   bob.handle('data', () => new Uint8Array(1))
   await ann.request(bob.id, 'data', systemRandom.fill(new Uint8Array(60_000)))
-  const [state, path, trip = '', , version, roles, expiry] = (await rows()).bob ?? []
+  const [state, , , path, trip = '', version, roles, expiry] = (await rows()).bob ?? []
   assert.deepEqual(
     [await view.isUsed(), state, path, version, roles, expiry],
     [true, 'Connected', 'Direct, tcp', ownVersion(), 'member', ''],
@@ -53,7 +54,7 @@ test('a direct peer has its round trip, version and roles, and the traffic of al
   await ann.disconnect(bob.id)
   assert.equal(await cell('bob', 'state'), 'Disconnected')
   assert.equal(await act('connect', bob.id), 'bob is connected.')
-  assert.match(await cell('bob', 'traffic'), /^\d{3,4} in, 6\d{4} out$/)
+  assert.match((await rows([bob.id])).Traffic?.[0] ?? '', /^\d{3,4} in, 6\d{4} out$/)
   assert.deepEqual((await rows([bob.id])).Admission, ['It joined with a join token.'])
 })
 
@@ -131,7 +132,8 @@ test('a machine that is not connected has its real reason, and those with troubl
       ...['machine-1: Connected', 'unplaced: No address', 'untried: Not tried'],
     ],
   )
-  assert.match(await cell('machine-3', 'note'), /ECONNREFUSED.* Last contact TIME/)
+  assert.match(await cell('machine-3', 'note'), /ECONNREFUSED/)
+  assert.equal(await cell('machine-3', 'contact'), 'TIME')
   assert.match(await cell('wary', 'note'), /does not trust this agent/)
   assert.equal(textOf((await page()).summary ?? ''), '1 of 6 connected. 3 machines have trouble.')
   assert.deepEqual((await page([blocked.id])).actions, [])
@@ -225,9 +227,9 @@ test('ended programs are listed apart and can be forgotten, and a stopped machin
   await eventually(async () => (await tables())[0]?.join() === 'server,a-program')
   assert.equal(textOf((await page()).summary ?? ''), '1 of 2 connected. 1 machine has trouble.')
 
-  assert.match((await view.act?.('forget', { id: stopping[0]?.id ?? '' })) ?? '', /0 programs/)
-  await view.act?.('forget', { id: guest.id })
+  assert.match((await view.act?.('forget', { ids: stopping[0]?.id ?? '' })) ?? '', /0 programs/)
+  await view.act?.('forget', { ids: guest.id })
   assert.deepEqual([(await tables())[1], hub.trust.get(guest.id)], [['script'], undefined])
-  await view.act?.('forget', {})
+  await view.act?.('forget', (await page()).actions?.at(-1)?.given ?? {})
   assert.deepEqual(await tables(), [['server', 'a-program']])
 })

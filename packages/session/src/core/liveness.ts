@@ -44,6 +44,8 @@ export class Liveness {
   readonly #parts: LivenessParts
   readonly #pings: Pings
   #beatMs: number
+  /** When the first ping since the last record left. */
+  #askedMs = 0
   #heldBackMs: number | undefined
   #firstPing: Timer | undefined
 
@@ -64,6 +66,10 @@ export class Liveness {
   heard(): void {
     this.awaitsPong = false
     this.lastHeardMs = this.#parts.environment.clock.monotonicMs()
+  }
+
+  get unansweredMs(): number {
+    return this.awaitsPong ? this.#parts.environment.clock.monotonicMs() - this.#askedMs : 0
   }
 
   get isHeldBack(): boolean {
@@ -137,6 +143,7 @@ export class Liveness {
       sent,
       confirmedBytes: confirmed.bytes,
     })
+    if (!this.awaitsPong) this.#askedMs = this.#parts.environment.clock.monotonicMs()
     this.awaitsPong = true
     session.path.start()
     this.#parts.lifecycle.control(encodeFrame.ping(nonce))

@@ -4,7 +4,7 @@ import type { Tone } from '@myelin/feature'
 import type { Judgement, RecordedEvent, Restraint } from '@myelin/guard'
 import { isUnshown } from '../../admission/peer-facts.ts'
 import { bestOf, type KnownMachine } from '../../control/known-machines.ts'
-import type { Failure } from '../../health/contacts.ts'
+import { type Failure, isStop } from '../../health/contacts.ts'
 
 export interface MachineState {
   /** One to three words. */
@@ -25,7 +25,11 @@ export interface AbsenceFacts extends KnownMachine {
   readonly isKept: boolean
   /** Whether it has no home, and neither this agent has joined it nor an operator has added it. */
   readonly isPassing: boolean
+  /** Whether it said that it ends, perhaps before this agent started. */
+  readonly hasSaidEnd: boolean
 }
+
+export const notAnswering = { state: 'Not answering', tone: 'warning' } as const
 
 const refusalCode = /^SESSION_(?:NOT_TRUSTED|BUSY|TOKEN|CERTIFICATE|POST_QUANTUM|HYBRID)/
 
@@ -37,17 +41,17 @@ export function absenceOf(facts: AbsenceFacts): MachineState {
   return end ?? refusal ?? failedCall(facts) ?? silence(facts)
 }
 
-function ended({ isPassing, contact, meshState }: AbsenceFacts): MachineState | undefined {
-  const isGone = hasStopped(contact) || meshState === 'failed' || contact.dials !== undefined
-  const isLost = /^SESSION_(?:LOST|PEER_DEAD)$/.test(contact.ending?.code ?? '')
-  if (!isPassing || meshState === 'alive' || !(isGone || isLost)) return undefined
+/** Only a program's own word shows that it has ended. One whose session was lost may be asleep. */
+function ended({
+  isPassing,
+  hasSaidEnd,
+  contact,
+  meshState,
+}: AbsenceFacts): MachineState | undefined {
+  if (!isPassing || meshState === 'alive' || !(hasSaidEnd || isStop(contact.ending)))
+    return undefined
   const reason = 'It was a program without a home, so its key has ended with it.'
   return { state: 'Ended', tone: 'quiet', reason, hasEnded: true }
-}
-
-/** Whether the peer has ended its last session because its agent closed. Only then does it give no reason. */
-function hasStopped({ ending }: AbsenceFacts['contact']): boolean {
-  return ending?.code === 'SESSION_GOING_AWAY' && ending.reason.endsWith('(as the peer says)')
 }
 
 function ownRefusal(facts: AbsenceFacts): MachineState | undefined {
@@ -85,11 +89,13 @@ function failedCall({ contact, address }: AbsenceFacts): MachineState | undefine
 function silence({ contact, address, meshState, isKept }: AbsenceFacts): MachineState {
   const { ending, calledMs } = contact
   if (ending !== undefined && refusalCode.test(ending.code)) return refusedBy(ending)
+  if (ending !== undefined && /^SESSION_(?:LOST|PEER_DEAD)$/.test(ending.code))
+    return { ...notAnswering, reason: `Its session was lost: ${ending.reason}` }
   if (meshState === 'failed' || meshState === 'suspect') {
     const reason = `The members of the mesh report it as ${meshState}.`
     return { state: 'Unreachable', tone: meshState === 'failed' ? 'bad' : 'warning', reason }
   }
-  if (hasStopped(contact) && meshState !== 'alive')
+  if (isStop(ending) && meshState !== 'alive')
     return { state: 'Stopped', tone: 'warning', reason: 'Its agent has stopped.' }
   if (ending !== undefined) {
     const isOrderly = /^SESSION_(?:CLOSED|GOING_AWAY)$/.test(ending.code)

@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { coreOf } from '../../control/known-machines.ts'
 import { counted } from '../../health/health-lines.ts'
-import { linkTo, type MachineReport, machineReports } from './machine-report.ts'
+import { lastContactOf, linkTo, type MachineReport, machineReports } from './machine-report.ts'
 
 const rowsMax = 20
 /** As many as an agent has contacts. */
@@ -28,10 +28,10 @@ export class EndedPrograms {
     )
   }
 
-  /** Forgets one ended program, or all of them. Returns a text for the person. */
-  async forget(only: string | undefined): Promise<string> {
+  /** Forgets those of these programs that have ended. Returns a text for the person. */
+  async forget(ids: readonly string[]): Promise<string> {
     const { trust, memory } = coreOf(this.#agent)
-    const ended = this.reports().filter(({ id, hasEnded }) => hasEnded && (only ?? id) === id)
+    const ended = this.reports().filter(({ id, hasEnded }) => hasEnded && ids.includes(id))
     for (const { id } of ended) {
       this.#forgotten.set(id, true)
       if (trust.get(id)?.source === 'token') await trust.remove(id)
@@ -45,7 +45,6 @@ export class EndedPrograms {
 /** The latest ones come first. */
 export function endedBlocks(ended: readonly MachineReport[]): ViewBlock[] {
   if (ended.length === 0) return []
-  const latest = ended.toSorted((a, b) => (b.contact.endedMs ?? 0) - (a.contact.endedMs ?? 0))
   const more = ended.length > rowsMax ? ` The latest ${rowsMax} of ${ended.length} are shown.` : ''
   return [
     {
@@ -53,38 +52,47 @@ export function endedBlocks(ended: readonly MachineReport[]): ViewBlock[] {
       title: 'Ended programs',
       kind: 'table',
       columns: ['Program', 'Last contact', 'Version', 'Roles'],
-      rows: latest.slice(0, rowsMax).map(rowOf),
+      rows: latestOf(ended).map(rowOf),
       note: `They had no home, so each start of them has a new key.${more}`,
     },
   ]
 }
 
-export function forgetAllActions(ended: readonly MachineReport[]): ViewAction[] {
+/** It names the programs that the page lists, so it forgets none that the person has not seen. */
+export function forgetAllActions(all: readonly MachineReport[]): ViewAction[] {
+  const ended = latestOf(all)
   if (ended.length === 0) return []
   const about = counted(ended.length, 'program')
   return [
     {
       name: 'forget',
-      given: {},
-      label: 'Forget ended programs',
+      given: { ids: ended.map(({ id }) => id).join(' ') },
+      label: `Forget ${counted(ended.length, 'ended program')}`,
+      kind: 'destructive',
       about,
       confirm: `Forget ${about}`,
     },
   ]
 }
 
+function latestOf(ended: readonly MachineReport[]): MachineReport[] {
+  return ended.toSorted((a, b) => (b.heardMs ?? 0) - (a.heardMs ?? 0)).slice(0, rowsMax)
+}
+
 function rowOf(program: MachineReport): ViewRow {
-  const { id, name, contact, version = '', roles } = program
+  const { id, name, version = '', roles } = program
   return {
     key: id,
-    cells: [
-      linkTo(program),
-      contact.endedMs === undefined ? '' : { atMs: contact.endedMs },
-      version,
-      roles.join(', '),
-    ],
+    cells: [linkTo(program), lastContactOf(program), version, roles.join(', ')],
     actions: [
-      { name: 'forget', given: { id }, label: 'Forget', about: name, confirm: 'Forget it' },
+      {
+        name: 'forget',
+        given: { ids: id },
+        label: 'Forget',
+        kind: 'destructive',
+        about: name,
+        confirm: 'Forget it',
+      },
     ],
   }
 }

@@ -12,6 +12,7 @@ import {
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { counted } from '../../health/health-lines.ts'
 import { endedBlocks, forgetAllActions } from './ended-programs.ts'
+import { type Invitations, inviteAction } from './invitations.ts'
 import type { MachineReport } from './machine-report.ts'
 import * as reports from './machine-report.ts'
 import type { TripProbes } from './trip-probes.ts'
@@ -20,14 +21,20 @@ const reasonCharactersMax = 240
 const ranks: Readonly<Record<Tone, number>> = { bad: 0, warning: 1, active: 2, good: 2, quiet: 3 }
 const byName = new Intl.Collator('en', { numeric: true })
 const stateFilters = new Map<string, (machine: MachineReport) => boolean>([
-  ['connected', ({ session }) => session !== undefined],
-  ['not connected', ({ session }) => session === undefined],
+  ['connected', reports.isAnswering],
+  ['not connected', (machine) => !reports.isAnswering(machine)],
 ])
+
+interface ListParts {
+  readonly probes: TripProbes
+  readonly known: readonly MachineReport[]
+  readonly invitations: Invitations
+}
 
 export function machineList(
   agent: NodeAgent,
   query: ViewRequest['query'],
-  { probes, known }: { readonly probes: TripProbes; readonly known: readonly MachineReport[] },
+  { probes, known, invitations }: ListParts,
 ): ViewPage {
   const all = known.filter(({ hasEnded }) => !hasEnded)
   const ended = known.filter(({ hasEnded }) => hasEnded)
@@ -44,21 +51,23 @@ export function machineList(
     { key: 'name', label: 'Name' },
     { key: 'state', label: 'State', choices: [...stateFilters.keys()] },
   ]
-  const invite = { text: 'myelin invite', isCode: true } as const
+  const listedEnded = query.state === 'connected' ? [] : ended.filter(isWanted)
   return {
     title: 'Machines',
     summary: summaryOf(all),
-    actions: forgetAllActions(ended),
+    actions: [inviteAction, ...forgetAllActions(listedEnded)],
     blocks: [
+      ...invitations.tokenBlocks(),
       {
         id: 'machines',
         kind: 'table',
         columns: [
           'Machine',
           'State',
+          'Address',
+          'Last contact',
           'Path',
           'Round trip',
-          'Traffic',
           'Version',
           'Roles',
           'Expiry',
@@ -66,19 +75,20 @@ export function machineList(
         rows: items.map((one) => rowOf(agent, one)),
         empty:
           all.length === 0
-            ? ['This agent knows no other machine. To add one, run ', invite, '.']
+            ? 'This agent knows no other machine yet.'
             : 'No machine matches the filter.',
         ...(all.length > 0 && { filters }),
         ...links,
       },
-      ...endedBlocks(query.state === 'connected' ? [] : ended.filter(isWanted)),
+      ...invitations.listBlocks(),
+      ...endedBlocks(listedEnded),
     ],
   }
 }
 
 function summaryOf(all: readonly MachineReport[]): Cell | undefined {
   if (all.length === 0) return undefined
-  const connected = all.filter(({ session }) => session !== undefined).length
+  const connected = all.filter(reports.isAnswering).length
   const troubled = all.filter(({ tone }) => ranks[tone] < ranks.good).length
   const count = `${connected} of ${all.length} connected.`
   if (troubled === 0) return count
@@ -87,29 +97,30 @@ function summaryOf(all: readonly MachineReport[]): Cell | undefined {
 }
 
 function rowOf(agent: NodeAgent, machine: MachineReport): ViewRow {
-  const { id, session, state, tone, version = '', roles, contact } = machine
+  const { id, session, state, tone, version = '', roles, address } = machine
+  const isAnswering = reports.isAnswering(machine)
   const [expiry] = reports.expiriesOf(agent, machine)
   return {
     key: id,
     cells: [
       reports.linkTo(machine),
       { badge: state, tone },
+      address === undefined ? '' : reports.addressPhrase(id, address),
+      reports.lastContactOf(machine),
       machine.path ?? '',
-      session ? reports.roundTripText(session.stats.roundTripMs) : '',
-      session || contact.endedMs !== undefined ? reports.trafficOf(agent, machine) : '',
+      session && isAnswering ? reports.roundTripText(session.stats.roundTripMs) : '',
       version,
       roles.join(', '),
       expiry ? [`${expiry.what} `, { atMs: expiry.atMs }] : '',
     ],
-    note: session ? undefined : noteOf(machine),
+    note: isAnswering ? undefined : noteOf(machine),
   }
 }
 
-function noteOf({ reason = '', isBlocked, contact: { endedMs, retryMs } }: MachineReport): Cell {
+function noteOf({ reason = '', isBlocked, contact: { retryMs } }: MachineReport): Cell {
   const isLong = reason.length > reasonCharactersMax
   return [
     isLong ? `${reason.slice(0, reasonCharactersMax).toWellFormed()}…` : reason,
-    ...(endedMs === undefined ? [] : [' · Last contact ', { atMs: endedMs }]),
     ...(retryMs === undefined || isBlocked ? [] : [' · Next attempt ', { atMs: retryMs }]),
   ]
 }

@@ -2,11 +2,21 @@
 
 import { redactAddresses } from '@myelin/base'
 import { holeTransportName } from '@myelin/fabric'
-import type { Cell, ViewAction, ViewFact, ViewPage, ViewRow } from '@myelin/feature'
+import {
+  type Cell,
+  plainReason,
+  type ViewAction,
+  type ViewFact,
+  type ViewPage,
+  type ViewRow,
+} from '@myelin/feature'
+import { blockOf } from '@myelin/guard'
+import { parseAgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { vouchers } from '../../admission/peer-explanation.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { coreOf } from '../../control/known-machines.ts'
+import { PeerNames } from '../../control/peer-names.ts'
 import { waysTo } from '../../control/peer-ways.ts'
 import type { MachineReport } from './machine-report.ts'
 import * as reports from './machine-report.ts'
@@ -19,12 +29,13 @@ export function machinePage(agent: NodeAgent, machine: MachineReport): ViewPage 
     label: 'Measure round trip',
     about: name,
   }
+  const removal = machine.isBlocked || machine.hasEnded ? [] : [reports.removeAction(machine)]
   const connection = session ? sessionFacts(agent, machine, session) : absenceFacts(agent, machine)
   return {
     title: name,
     parents: [{ label: 'Machines', to: {} }],
     summary: [{ badge: state, tone }, reason ? ` ${reason}` : ''],
-    actions: session ? [ping] : reports.connectActions(machine),
+    actions: [...(session ? [ping] : reports.connectActions(machine)), ...removal],
     blocks: [
       { id: 'connection', title: 'Connection', kind: 'facts', facts: connection, isHalf: true },
       {
@@ -46,6 +57,19 @@ export function machinePage(agent: NodeAgent, machine: MachineReport): ViewPage 
   }
 }
 
+/** Undefined unless this is the id of an agent that was removed. */
+export function removedPage(agent: NodeAgent, written: string): ViewPage | undefined {
+  const id = parseAgentId(written)
+  if (!id.ok || blockOf(coreOf(agent).access.guard, id.value) !== 'removed') return undefined
+  const command = `myelin trust add ${id.value}`
+  return {
+    title: 'Removed machine',
+    parents: [{ label: 'Machines', to: {} }],
+    summary: ['To let it in again, run ', { text: command, isCode: true, copy: command }],
+    blocks: [],
+  }
+}
+
 function sessionFacts(agent: NodeAgent, machine: MachineReport, session: Session): ViewFact[] {
   const { roundTripMs } = session.stats
   const hole = agent.network.nat?.outcome(machine.id)
@@ -53,24 +77,26 @@ function sessionFacts(agent: NodeAgent, machine: MachineReport, session: Session
   const kind = roundTripMs === undefined ? '' : ', the shortest of the latest measurements'
   return [
     ['Path', machine.path ?? ''],
-    ...optional('Hole punching', isHoleMissing && `failed: ${reports.plainReason(hole.reason)}`),
+    ...optional(
+      'Hole punching',
+      isHoleMissing && `failed: ${plainReason(hole.reason, new PeerNames(agent).nameOf)}`,
+    ),
     ['Opened by', session.isInitiator ? 'this agent' : 'the peer'],
-    ['Round trip', `${reports.roundTripText(roundTripMs)}${kind}`],
+    ['Last contact', reports.lastContactOf(machine)],
+    ...optional('Round trip', !machine.isSilent && `${reports.roundTripText(roundTripMs)}${kind}`),
     ['Traffic', reports.trafficOf(agent, machine)],
   ]
 }
 
 function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
   const { fabric, access } = coreOf(agent)
-  const { endedMs, calledMs, retryMs } = machine.contact
-  const since = (atMs: number | undefined): Cell =>
-    atMs === undefined ? 'none since this agent started' : { atMs }
+  const { calledMs, retryMs } = machine.contact
   const unplanned = fabric.isKept(machine.id) ? 'in progress' : 'when a session is needed'
   const next = retryMs === undefined ? unplanned : { atMs: retryMs }
   const untilMs = access.guard.restraints.get(machine.id)?.untilMs
   const blockEnd = untilMs === undefined ? 'when you trust it again' : { atMs: untilMs }
   return [
-    ['Last contact', since(endedMs)],
+    ['Last contact', reports.lastContactOf(machine) || 'none since this agent started'],
     ...optional('Last attempt', calledMs !== undefined && { atMs: calledMs }),
     ...optional('Next attempt', reports.connectActions(machine).length > 0 && next),
     ...optional('Block ends', machine.isBlocked && blockEnd),
@@ -83,7 +109,7 @@ function rightsFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
   const judgement = coreOf(agent).access.judge.preview(id)
   const expiries = reports.expiriesOf(agent, machine)
   return [
-    ['Agent id', { text: id, isCode: true }],
+    ['Agent id', { text: id, isCode: true, copy: id }],
     ['Version', version],
     ['Roles', roles.join(', ') || 'none'],
     ...optional('Admission', judgement.isAdmitted && `${vouchers[judgement.by]}.`),
@@ -93,11 +119,12 @@ function rightsFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
 }
 
 function addressRows(agent: NodeAgent, { id, contact }: MachineReport): ViewRow[] {
+  const { nameOf } = new PeerNames(agent)
   return waysTo(agent, id).map(({ address, isUsed, reason }, at) => {
     const failure = contact.dials?.find((one) => one.address === address)?.reason
     const why = failure?.replace(`cannot dial ${address}: `, '') ?? reason
-    const state = isUsed ? `in use: ${reason}` : reports.plainReason(why)
-    return { key: String(at), cells: [{ text: redactAddresses(address), isCode: true }, state] }
+    const state = isUsed ? `in use: ${reason}` : plainReason(why, nameOf)
+    return { key: String(at), cells: [reports.addressPhrase(id, redactAddresses(address)), state] }
   })
 }
 

@@ -1,8 +1,7 @@
 // What the dashboard says of each machine. It only reads what the agent has, so it sends nothing and wakes no session.
 
-import { redactUrls } from '@myelin/base'
 import { holeTransportName, isIndirect } from '@myelin/fabric'
-import type { Cell, Phrase, ViewAction } from '@myelin/feature'
+import { type Cell, type Phrase, plainReason, type ViewAction } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import type { Session } from '@myelin/session'
@@ -10,9 +9,8 @@ import { darkTransportName, onionTransportName } from '@myelin/transport/hidden-
 import { isHandshakeRefusal } from '../../admission/refusals.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { coreOf, type KnownMachine, knownMachines } from '../../control/known-machines.ts'
-import { knownName } from '../../control/known-name.ts'
 import { PeerNames } from '../../control/peer-names.ts'
-import { absenceOf, type MachineState } from './absence.ts'
+import { absenceOf, type MachineState, notAnswering } from './absence.ts'
 
 /** Its `name` is never empty, and cannot be mistaken for that of another. */
 export interface MachineReport extends KnownMachine, MachineState {
@@ -24,6 +22,11 @@ export interface MachineReport extends KnownMachine, MachineState {
 }
 
 const hiddenTransports: readonly string[] = [onionTransportName, darkTransportName, 'visit']
+const connected: MachineState = { state: 'Connected', tone: 'good' }
+const silent: MachineState = {
+  ...notAnswering,
+  reason: 'Its session is still open, but a ping has no answer.',
+}
 
 export function machineReports(agent: NodeAgent): MachineReport[] {
   const { fabric, access, memory, securityLog, contacts, trust } = coreOf(agent)
@@ -33,18 +36,20 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
   // A peer that only a certificate or a pass admits must not vanish when that expires.
   const remembered = memory.list().map((one) => one.agent)
   const names = new PeerNames(agent)
-  const nameOf = (id: AgentId, claimed = knownName(agent, id)) => names.shown(id, claimed)
+  const { nameOf } = names
   return knownMachines(agent, remembered).map((known) => {
-    const machine = { ...known, name: nameOf(known.id, known.name) }
+    const machine = { ...known, name: names.shown(known.id, known.name) }
     const { id, session } = machine
     const isBlocked = guard.isBlocked(id)
     if (session !== undefined) {
       const path = pathOf(session, nameOf)
-      return { ...machine, state: 'Connected', tone: 'good', roles: session.roles, path, isBlocked }
+      const state = machine.isSilent ? silent : connected
+      return { ...machine, ...state, roles: session.roles, path, isBlocked }
     }
     const judgement = judge.preview(id)
     const isKept = fabric.isKept(id)
     const contact = { ...machine.contact, retryMs: isKept ? machine.contact.retryMs : undefined }
+    const hasSaidEnd = memory.get(id)?.endedMs !== undefined
     const absence = absenceOf({
       ...machine,
       contact,
@@ -53,13 +58,14 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
       refusal: refusalOf.get(id),
       hasShownPass: fabric.known(id)?.record?.pass !== undefined,
       isKept,
+      hasSaidEnd,
       isPassing:
-        contacts.isTemporary(id) &&
+        (hasSaidEnd || contacts.isTemporary(id)) &&
         !/manual|configuration/.test(trust.get(id)?.source ?? '') &&
         memory.get(id)?.isJoined !== true,
     })
     const roles = judgement.isAdmitted ? judgement.roles : []
-    const reason = plainReason(absence.reason ?? '')
+    const reason = plainReason(absence.reason ?? '', nameOf)
     return { ...machine, ...absence, contact, reason, roles, isBlocked }
   })
 }
@@ -76,13 +82,23 @@ function pathOf(session: Session, nameOf: (id: AgentId) => string): Cell {
   return ['Tunnel through ', linkTo({ id, name: nameOf(id) })]
 }
 
-/** Without the codes of errors, and without the keys and passwords in addresses. */
-export function plainReason(text: string): string {
-  return redactUrls(text).replaceAll(/\b(?:TRANSPORT|SESSION|FABRIC|BASE)_[A-Z_]+: /g, '')
-}
-
 export function linkTo({ id, name }: Pick<KnownMachine, 'id' | 'name'>): Phrase {
   return { text: name, to: { path: [id] } }
+}
+
+export function isAnswering({ session, isSilent }: KnownMachine): boolean {
+  return session !== undefined && !isSilent
+}
+
+/** It does not change while the machine answers. */
+export function lastContactOf(machine: KnownMachine): Cell {
+  if (isAnswering(machine)) return 'now'
+  return machine.heardMs === undefined ? '' : { atMs: machine.heardMs }
+}
+
+/** Without the id at its end, which the copy has. */
+export function addressPhrase(id: AgentId, address: string): Phrase {
+  return { text: address.replace(`/p2p/${id}`, ''), isCode: true, copy: address }
 }
 
 export function roundTripText(ms: number | undefined): string {
@@ -117,7 +133,19 @@ export function expiriesOf(agent: NodeAgent, { id, session }: KnownMachine) {
 export function connectActions(machine: MachineReport): ViewAction[] {
   const { id, name, session, address, isBlocked } = machine
   if (session !== undefined || address === undefined || isBlocked) return []
-  return [{ name: 'connect', given: { id }, label: 'Connect now', about: name }]
+  return [{ name: 'connect', given: { id }, label: 'Connect now', kind: 'primary', about: name }]
+}
+
+export function removeAction({ id, name }: MachineReport): ViewAction {
+  const confirm = `Remove and block ${name}`
+  return {
+    name: 'remove',
+    given: { id },
+    label: 'Remove',
+    kind: 'destructive',
+    about: name,
+    confirm,
+  }
 }
 
 /** Of the chain that it has shown last. */

@@ -1,10 +1,12 @@
 // Pings the sessions that a page shows. A quiet session may otherwise know only the round trip of its handshake,
-// which includes the work of both sides. It has no timer, so it does nothing while no page is open.
+// which includes the work of both sides, and learns late that its peer has gone. It has no timer, so it does nothing while no page is open.
 
 import type { Clock } from '@myelin/base'
 import type { Session } from '@myelin/session'
 
 const pauseMs = 60_000
+/** A session in which nothing has arrived for this long is pinged sooner, unless pings are costly on its path. */
+const quietMs = 5000
 /** More pings at once would measure each other. */
 const pingsPerLookMax = 10
 
@@ -19,7 +21,10 @@ export class TripProbes {
   /** The answers reach the statistics of the sessions, where a later look finds them. */
   refresh(shown: readonly { readonly session: Session | undefined }[]): void {
     const nowMs = this.#clock.monotonicMs()
-    const isDue = (session: Session) => nowMs - (this.#pingedMs.get(session) ?? -Infinity) > pauseMs
+    const isQuiet = ({ isPadded, unansweredMs, heardMs }: Session) =>
+      !isPadded && unansweredMs === 0 && nowMs - heardMs > quietMs
+    const isDue = (session: Session) =>
+      nowMs - (this.#pingedMs.get(session) ?? -Infinity) > pauseMs || isQuiet(session)
     const open = shown.flatMap(({ session }) => (session?.isOpen ? session : []))
     for (const session of open.filter(isDue).slice(0, pingsPerLookMax)) {
       this.#pingedMs.set(session, nowMs)
