@@ -1,7 +1,7 @@
 // The view "Shares" against real agents, and in Chromium.
 
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +14,7 @@ import {
   shareSecret,
 } from '@myelin/fixtures/agents/machines-scene'
 import {
+  goTo,
   openBrowser,
   openDashboard,
   tabTo,
@@ -175,4 +176,43 @@ test('a share that fails or has lost its folder does not count as running', asyn
   await link?.write(Buffer.from('{"jsonrpc":"2.0","id":1,"method":"ping"}\n')).catch(() => {})
   await eventually(async () => (await page()).summary === '0 of 2 running.')
   assert.match(JSON.stringify(await page()), /its folder is missing/)
+})
+
+test('a folder over its quota and a failing forward need the person', {
+  skip: withoutChromium,
+  tags: ['slow'],
+}, async (t) => {
+  const { machine, peers, share } = await machinesScene(t, { peers: 1, away: 0, hasShares: false })
+  const [peer] = peers as [NodeAgent]
+  const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'large')
+  writeFileSync(file, new Uint8Array(100_000))
+  await share('share-folder', { name: 'inbox', peers: [peer.id], folder, quotaBytes: 1000 })
+  await share('share-forward', { peer: peer.id, name: 'postgres', port: 0 })
+  await using control = localControl({ agent: peer, clock })
+  const sending = control.follow('share-send', {
+    peer: machine.agent.id,
+    name: 'inbox',
+    path: file,
+  })
+  await assert.rejects(
+    sending.then((events) => Array.fromAsync(events)),
+    /quota/,
+  )
+  const titles = Object.keys(
+    await ((await readerOf(machine.agent, 'shares')) ?? assert.fail()).rows(),
+  )
+  const port = Number(titles.find((title) => title.startsWith('forward/'))?.split('/')[1])
+  const socket = connect(port, '127.0.0.1').on('error', () => {})
+  await new Promise((resolve) => socket.resume().on('close', resolve))
+
+  const page = await openDashboard(await openBrowser(t), machine)
+  const trouble = (says: RegExp) =>
+    page.getByRole('article').getByText(says).waitFor({ timeout: 10_000 })
+  await trouble(/files\/inbox has failed: the transfer needs \d+ bytes/)
+  await trouble(/through forward\/\d+ has failed: .*offers you no port "postgres"/)
+  await goTo(page, 'Shares')
+  await page.getByText('0 of 2 running.').waitFor()
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /SHARE_|12D3KooW/)
 })

@@ -237,7 +237,7 @@ export class Shares {
       const text = [error, ...(cause ? [cause] : [])].map(describeError).join(': ')
       if (!/^SESSION_/.test(code))
         audit({ event: 'failed', name: forPeer(error).code }).catch(() => {})
-      if (/^(?:SHARE_FAILED|E[A-Z]+)$/.test(code)) share.failure = text
+      if (/^(?:SHARE_FAILED|SHARE_QUOTA|E[A-Z]+)$/.test(code)) share.failure = text
       tell(/^SESSION_/.test(code) ? { event: 'disconnected' } : { event: 'failed', text })
     } finally {
       share.connections.delete(link)

@@ -2,6 +2,7 @@
 
 import { addAbortListener } from 'node:events'
 import { describeError } from '@myelin/base'
+import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Link } from '../link.ts'
 import { forwardPort } from '../port-forward.ts'
@@ -67,6 +68,16 @@ export class Forwards {
     this.#forwards.add(forward)
     addAbortListener(signal, () => this.#forwards.delete(forward))
     return port
+  }
+
+  troubles(): HealthLine[] {
+    const hint =
+      'check the share at its owner; if that has a new address, run: myelin trust add ADDRESS'
+    return this.list().flatMap(({ title, isStored, failure }) => {
+      const says = `the last connection through ${title} has failed: ${failure}`
+      const check = isStored ? 'stored' : 'connections'
+      return failure === undefined ? [] : { check, state: 'warning', says, mend: hint }
+    })
   }
 
   list(): readonly Readonly<Forward>[] {

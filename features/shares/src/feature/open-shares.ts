@@ -21,7 +21,12 @@ export function openShares(host: SharesHost, queues: () => Queues): OpenShares {
       const { lines, others } = await stored.health()
       const stages = shares.stages.list().filter(({ run }) => run.state === 'running')
       const served = stages.map(({ title, target }) => `${title} serves ${target}`)
-      return [...shares.health([...served, ...others]), ...shares.stages.troubles(), ...lines]
+      return [
+        ...shares.health([...served, ...others]),
+        ...shares.stages.troubles(),
+        ...shares.forwards.troubles(),
+        ...lines,
+      ]
     },
     // The connections of the peer have ended with its sessions.
     forgetPeer: (peer) => stored.forgetPeer(peer),

@@ -19,15 +19,8 @@ export interface StoredShare {
   readonly events: readonly StoredEvent[]
 }
 
-/** `failure` is that of the last connection of a forward. */
-export function troublesOf({ share, state, problem }: StoredShare, failure?: string): HealthLine[] {
+export function troublesOf({ share, state, problem }: StoredShare): HealthLine[] {
   const check = 'stored'
-  if (state === 'running' && failure !== undefined) {
-    const says = `the last connection through ${share} has failed: ${failure}`
-    const mend =
-      'check the share at its owner; if that has a new address, run: myelin trust add ADDRESS'
-    return [{ check, state: 'warning', says, mend }]
-  }
   if (state === 'running' || state === 'paused') return []
   if (state === 'starting') {
     const says = `the stored share ${share} is loading its layers`

@@ -109,9 +109,7 @@ export class StoredShares {
   /** Only troubles. `others` has what is well. */
   async health(): Promise<{ lines: HealthLine[]; others: string[] }> {
     const all = await this.list()
-    const forwards = this.#shares.forwards.list().filter(({ isStored }) => isStored)
-    const failures = new Map(forwards.map(({ title, failure }) => [title, failure]))
-    const lines = all.flatMap((one) => troublesOf(one, failures.get(one.share)))
+    const lines = all.flatMap(troublesOf)
     const others = all.flatMap(({ share, state, peers: [owner], target }) => {
       if (state === 'paused') return `${share} is paused`
       const isForward = state === 'running' && share.startsWith('forward/')

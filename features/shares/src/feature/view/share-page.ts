@@ -33,7 +33,7 @@ export function sharePage(host: ViewHost, entry: ShareEntry, request: ViewReques
   return {
     title,
     parents: [{ label: 'Shares', to: {} }],
-    summary: [stateOf(entry), ` ${troubleOf(entry) ?? ''}`],
+    summary: [stateOf(entry), ` ${troubleOf(host, entry) ?? ''}`],
     blocks: [
       { id: 'share', kind: 'facts', facts },
       ...(hasUsers ? [usersBlock(host, entry, request)] : []),

@@ -1,7 +1,6 @@
 // What the list of shares and the page of one share both say.
 
-import { redactUrls } from '@myelin/base'
-import type { Cell, Phrase, Tone, ViewAddress } from '@myelin/feature'
+import { type Cell, type Phrase, plainReason, type Tone, type ViewAddress } from '@myelin/feature'
 import { roleText } from '../../names.ts'
 import { isForward, type ShareEntry } from './share-entries.ts'
 import type { ViewHost } from './share-users.ts'
@@ -44,10 +43,14 @@ export function stateOf({ state, failure }: ShareEntry): Phrase {
   return { badge: state, tone: tones[state] }
 }
 
-export function troubleOf({ state, problem, failure }: ShareEntry): string | undefined {
-  if (failure !== undefined) return `The last connection has failed: ${redactUrls(failure)}`
+export function troubleOf(
+  { nameOf }: ViewHost,
+  { state, problem, failure }: ShareEntry,
+): string | undefined {
+  if (failure !== undefined)
+    return `The last connection has failed: ${plainReason(failure, nameOf)}`
   if (state === 'stopped') return 'Stored shares run only in an agent that a command has started.'
-  return problem && `It does not run: ${redactUrls(problem)}`
+  return problem && `It does not run: ${plainReason(problem, nameOf)}`
 }
 
 export function useOf({ state, connections, usedMs, isStage }: ShareEntry): Cell {

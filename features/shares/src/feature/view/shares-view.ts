@@ -65,7 +65,7 @@ function rowOf(host: ViewHost, entry: ShareEntry, candidates: readonly Candidate
       allowedOf(host, entry, candidates),
       useOf(entry),
     ],
-    note: troubleOf(entry),
+    note: troubleOf(host, entry),
   }
 }
 
