@@ -50,7 +50,7 @@ test('the view is listed only with stages, and asks them only for its page', asy
       '2',
       '5000000 of 1000000000',
     ],
-    'machine-2': ['10-19', 'INVALID_ANSWER'],
+    'machine-2': ['10-19', 'Its answer cannot be read.'],
   })
   assert.match(JSON.stringify(await page()), /No stage serves these of its 30 layers: 10-29\./)
   assert.deepEqual(stage.questions, ['{}'])

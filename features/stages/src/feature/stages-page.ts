@@ -5,6 +5,15 @@ import { coverageText, type SplitModel } from '../models.ts'
 import { layersText } from '../stage-report.ts'
 import type { StageList } from '../survey.ts'
 
+const reasonWords: ReadonlyMap<string, string> = new Map([
+  ['BASE_DEADLINE', 'It has not answered in time.'],
+  ['FABRIC_FORBIDDEN', 'The role of this agent there does not allow the question.'],
+  ['FABRIC_UNREACHABLE', 'It cannot be reached.'],
+  ['FABRIC_NO_HANDLER', 'It does not serve this stage any more.'],
+  ['INVALID_ANSWER', 'Its answer cannot be read.'],
+  ['NOT_ASKED', 'It was not asked, because there are too many stages.'],
+])
+
 export function stagesPage(list: StageList, request: ViewRequest): ViewPage {
   const { models, unanswered, isPartial } = list
   const whole = models.filter(({ missingLayers }) => missingLayers.length === 0).length
@@ -64,8 +73,21 @@ function unansweredBlock({ unanswered }: StageList, request: ViewRequest): ViewB
     columns: ['Machine', 'Layers', 'Reason'],
     rows: items.map((one) => ({
       key: 'type' in one ? `${one.agent} ${one.type}` : one.agent,
-      cells: [request.nameOf(one.agent), 'type' in one ? layersText(one) : 'unknown', one.reason],
+      cells: [
+        request.nameOf(one.agent),
+        'type' in one ? layersText(one) : 'unknown',
+        reasonText(one.reason),
+      ],
     })),
     ...links,
   }
+}
+
+/** A reason is the code of an error, whose first word names its package. */
+function reasonText(code: string): string {
+  const words = code
+    .replace(/^[A-Z]+_/, '')
+    .replaceAll('_', ' ')
+    .toLowerCase()
+  return reasonWords.get(code) ?? `The question has failed: ${words}.`
 }
