@@ -40,6 +40,14 @@ test(
   },
 )
 
+test('a site that sends no result is overdue, and is not called slow', inChromium, async (t) => {
+  const page = await (await openBrowser(t)).newPage()
+  const machine = await openMachine(t)
+  await page.goto(await trainingLink(machine, await startTraining(t, { heldRound: 1, slowMs: 50 })))
+  await page.getByText(`The result of ${slowSite} is overdue`).waitFor({ timeout: 10_000 })
+  assert.equal(await page.getByText(/slow site|^slow$/).count(), 0)
+})
+
 test('a training whose coordinator is killed is shown as stopped', inChromium, async (t) => {
   const page = await (await openBrowser(t)).newPage()
   const [machine, training] = [await openMachine(t), await startTraining(t, { heldRound: 2 })]

@@ -84,7 +84,7 @@ test('sites of a similar pace are not slow, but one that hangs is, and the end i
   training.round(1, { ann: 1000, bob: 1400 })
   assert.equal(training.page().summary, undefined)
   training.begin(2, { ann: undefined, bob: 1400 })
-  assert.equal(rowsOf(training.page())[0]?.Site, 'ann [slow] [the round waits for it]')
+  assert.equal(rowsOf(training.page())[0]?.Site, 'ann [overdue] [the round waits for it]')
   assert.match(factsOf(training.page())['Estimated end'] ?? '', /overdue/)
 })
 

@@ -54,9 +54,15 @@ test('an approval on the dashboard holds only for the source that was shown', as
   const { view } = (await readerOf(at('north'), 'sites')) ?? assert.fail()
   const cards = async () => (await view.needs?.({ nameOf: () => 'lab' }))?.cards ?? []
   const card = await eventually(async () => (await cards())[0])
-  assert.deepEqual([card.kind, card.text], ['New program', 'a.py:\n   1  first = 1'])
+  assert.deepEqual(
+    [card.kind, card.listings],
+    [
+      'New program',
+      [{ kind: 'code', title: 'Source', text: 'a.py:\n   1  first = 1', isUnfolded: true }],
+    ],
+  )
   const swapped = await offer(at('lab'), second)
-  await eventually(async () => (await cards()).length === 2)
+  await eventually(async () => (await cards())[0]?.key.endsWith(idOf(second).digest))
   const { name, given } = card.actions?.[0] ?? assert.fail()
   assert.equal(await view.act?.(name, given), 'a.py is approved.')
   assert.deepEqual(await listed(), [

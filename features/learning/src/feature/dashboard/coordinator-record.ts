@@ -8,7 +8,13 @@ import type { SwarmOutcome } from '../../digits/swarm-coordinator.ts'
 import type { Turn } from '../../rounds/events.ts'
 import { givenOptions } from '../learn/learn-options.ts'
 import { Recorder } from '../learn/recorder.ts'
-import { enter, newRecord, readRecord, type TrainingRecord } from '../learn/training-record.ts'
+import {
+  enter,
+  enterFailure,
+  newRecord,
+  readRecord,
+  type TrainingRecord,
+} from '../learn/training-record.ts'
 import { progressFile } from '../names.ts'
 import type { TrainingCoordinatorOptions } from '../swarm/coordinate-training.ts'
 import type { CoordinatorLine } from '../swarm/events.ts'
@@ -36,6 +42,10 @@ export class CoordinatorRecord implements AsyncDisposable {
 
   hear(line: CoordinatorLine): void {
     void this.#mutex.run(() => this.#enter(line))
+  }
+
+  fail(error: unknown): void {
+    void this.#mutex.run(() => this.#recorder && enterFailure(this.#recorder.record, error))
   }
 
   onTurn(turn: Turn): void {

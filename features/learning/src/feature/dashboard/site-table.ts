@@ -44,7 +44,7 @@ export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
       ...(metric ? [metric.name] : []),
     ],
     rows: items.map((site) => rowOf(site, shape)),
-    empty: 'No site has joined.',
+    empty: isLive ? 'No site has begun to work yet.' : 'No site has worked on this training.',
     note: isTimed
       ? undefined
       : 'With a privacy budget, the times of sites are not recorded, because they depend on their data.',
@@ -53,7 +53,10 @@ export function siteTable(sites: readonly Site[], shape: Shape): ViewBlock {
 
 function rowOf(site: Site, { isLive, isTimed, metric }: Shape): ViewRow {
   const { agent, name, doing, activity, slow, isAwaited } = site
-  const marks = [...(slow ? ['slow'] : []), ...(isAwaited ? ['the round waits for it'] : [])]
+  const marks = [
+    ...(slow ? [slow.ownMs === undefined ? 'overdue' : 'slow'] : []),
+    ...(isAwaited ? ['the round waits for it'] : []),
+  ]
   const times = (activity?.timesMs ?? []).flatMap((durationMs) => [', ', { durationMs }]).slice(1)
   const now = doing === undefined ? '' : nowOf(doing, activity?.task?.progress)
   return {

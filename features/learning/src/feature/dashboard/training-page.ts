@@ -2,7 +2,14 @@
 
 import { shellWord } from '@myelin/base'
 import { printable } from '@myelin/command'
-import type { Cell, PageTerms, Phrase, ViewFact, ViewPage } from '@myelin/feature'
+import {
+  type Cell,
+  type PageTerms,
+  type Phrase,
+  plainReason,
+  type ViewFact,
+  type ViewPage,
+} from '@myelin/feature'
 import { hasBudget } from '../learn/activity.ts'
 import { isOwnModel } from '../learn/learn-options.ts'
 import {
@@ -61,6 +68,7 @@ export function titleOf({ options, site }: TrainingRecord): string {
 
 export function stateBadge(record: TrainingRecord): Phrase {
   const state = stateOf(record)
+  if (state === 'stopped' && record.failure !== undefined) return { badge: 'failed', tone: 'bad' }
   // The survey of tables and the first measurement come before round 1.
   const hasBegun = record.activity?.sites.some(({ task, round }) => task || round.done > 0)
   return state === 'waiting' && hasBegun ? { badge: 'starting', tone: 'active' } : badges[state]
@@ -86,11 +94,19 @@ function ownMetric(record: TrainingRecord) {
   }
 }
 
+export function failureOf({ failure, workers }: TrainingRecord): string | undefined {
+  const nameOf = (id: string) =>
+    workers.find(({ agent }) => agent === id)?.name || `…${id.slice(-6)}`
+  return failure && `It has failed: ${plainReason(failure, nameOf)}.`
+}
+
 function stopSummary(record: TrainingRecord, home: string | undefined): Cell {
   const stopped = `The coordinator has stopped after ${roundsDone(record)} of ${record.rounds} rounds.`
-  if (home === undefined) return stopped
+  const failure = failureOf(record)
+  const why: Phrase[] = failure === undefined ? [] : [' ', { text: failure, tone: 'bad' }]
+  if (home === undefined) return [stopped, ...why]
   const text = `myelin learn start --home ${shellWord(home)}`
-  return [stopped, ' Go on with ', { text, isCode: true }]
+  return [stopped, ...why, ' Go on with ', { text, isCode: true, copy: text }]
 }
 
 function summaryOf(record: TrainingRecord, sites: readonly Site[]): Cell | undefined {
@@ -98,24 +114,31 @@ function summaryOf(record: TrainingRecord, sites: readonly Site[]): Cell | undef
   const here = sites.filter(({ doing }) => doing !== 'absent' && doing !== 'left out').length
   const presence = `${here} of ${record.wanted} sites are here.`
   if (record.state === 'waiting') return presence
+  const troubles = awaitedSites(record)
+  if (troubles.length > 0) return `${troubles.slice(0, namedSitesMax).join('; ')}.`
+  if (!isOver && here < record.wanted) return presence
+  const overdue = sites.find(({ slow }) => slow !== undefined && slow.ownMs === undefined)
+  if (overdue?.slow !== undefined)
+    return [
+      `The result of ${overdue.name} is overdue: the others need `,
+      { durationMs: overdue.slow.othersMs },
+      '. It may be slow, or its program may have stopped.',
+    ]
   const [slowest, ...others] = sites.filter(({ slow }) => slow !== undefined)
-  if (slowest?.slow !== undefined) {
+  if (slowest?.slow?.ownMs !== undefined) {
     const { ownMs, othersMs } = slowest.slow
     const names = others.slice(0, namedSitesMax).map(({ name }) => name)
     const more = others.length > names.length ? ` and ${others.length - names.length} more` : ''
     return [
       `${slowest.name} ${isOver ? 'was' : 'is'} the slow site: `,
-      ...(ownMs === undefined
-        ? ['it is still at work']
-        : [{ durationMs: ownMs }, ' of work per round']),
-      `, where the others ${isOver ? 'needed' : 'need'} `,
+      { durationMs: ownMs },
+      ` of work per round, where the others ${isOver ? 'needed' : 'need'} `,
       { durationMs: othersMs },
       others.length > 0 ? `. Also slow: ${names.join(', ')}${more}.` : '.',
     ]
   }
   const awaited = sites.find(({ isAwaited }) => isAwaited)
-  if (awaited !== undefined) return `The round waits for ${awaited.name}.`
-  return !isOver && here < record.wanted ? presence : undefined
+  return awaited && `The round waits for ${awaited.name}.`
 }
 
 function resultFacts(record: TrainingRecord): ViewFact[] {

@@ -2,10 +2,17 @@
 
 import { basename, dirname, join } from 'node:path'
 import { describeError } from '@myelin/base'
-import type { DashboardView, ViewPage, ViewRow } from '@myelin/feature'
+import { type DashboardView, plainReason, type ViewPage, type ViewRow } from '@myelin/feature'
 import { ownWorkPage } from './own-work-page.ts'
 import type { ShownTraining, ShownTrainings } from './shown-trainings.ts'
-import { lastResult, roundsDone, stateBadge, titleOf, trainingPage } from './training-page.ts'
+import {
+  failureOf,
+  lastResult,
+  roundsDone,
+  stateBadge,
+  titleOf,
+  trainingPage,
+} from './training-page.ts'
 
 export function trainingsView(shown: ShownTrainings): DashboardView {
   return {
@@ -48,9 +55,14 @@ async function rowOf({ id, folder, read }: ShownTraining): Promise<ViewRow> {
     return {
       key: id,
       cells: [name, titleOf(record), stateBadge(record), rounds, lastResult(record) ?? ''],
+      note: failureOf(record),
     }
   } catch (error) {
     const state = { badge: 'unreadable', tone: 'bad' } as const
-    return { key: id, cells: [name, '', state, '', ''], note: describeError(error) }
+    return {
+      key: id,
+      cells: [name, '', state, '', ''],
+      note: plainReason(describeError(error), String),
+    }
   }
 }

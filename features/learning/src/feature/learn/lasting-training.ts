@@ -10,6 +10,7 @@ import type { TrainingHost } from '../host.ts'
 import { workersFolder } from '../names.ts'
 import type { ExperimentPlan } from '../sites/experiment-plan.ts'
 import { siteReturnMs } from '../sites/limits.ts'
+import { isReady } from '../sites/protocol.ts'
 import { SiteExperiment } from '../sites/site-experiment.ts'
 import { listenBeside } from '../sites/training-addresses.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
@@ -23,7 +24,13 @@ import { withModelPrivacy } from './model-privacy.ts'
 import { Recorder } from './recorder.ts'
 import { gapNotes } from './round-gaps.ts'
 import { type ProgramLink, type Steering, steer } from './steering.ts'
-import { newRecord, recoverResults, type TrainingRecord, trainingHome } from './training-record.ts'
+import {
+  enterFailure,
+  newRecord,
+  recoverResults,
+  type TrainingRecord,
+  trainingHome,
+} from './training-record.ts'
 import { mainMetric, shownMetric, trainingLines } from './training-view.ts'
 
 export const networkName = 'network.safetensors'
@@ -133,6 +140,9 @@ export class LastingTraining {
         await coordinateTraining({ ...training, ...coordinator, ...noMesh, ...alone }, parts)
       }
       this.#record.state = 'ended'
+    } catch (error) {
+      if (!signal.aborted) enterFailure(this.#record, error)
+      throw error
     } finally {
       if (this.#record.state !== 'ended') this.#record.state = 'stopped'
       await Promise.all(this.#workers.map((worker) => worker.stop(graceMs)))
@@ -168,6 +178,9 @@ export class LastingTraining {
     const show = (line: object, text: string) => {
       if ('agent' in line) {
         this.#record.siteStates = { ...this.#record.siteStates, [String(line.agent)]: text }
+        const { [String(line.agent)]: _, ...others } = this.#record.siteTroubles ?? {}
+        const isWell = 'state' in line && (isReady(String(line.state)) || line.state === 'finished')
+        this.#record.siteTroubles = isWell ? others : { ...others, [String(line.agent)]: text }
         this.#recorder.save()
       }
       if (output.isJson) output.record({ ...line, text }, () => '')

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { shellWord, utf8Encode } from '@myelin/base'
+import { redactUrls, shellWord, utf8Encode } from '@myelin/base'
 import { isProcessRunning, processStart, writeFileAtomic } from '@myelin/base/system'
 import { CliError, type OptionSpecs } from '@myelin/command'
 import type { SwarmPlan } from '../../digits/plan.ts'
@@ -30,6 +30,7 @@ export const recordName = 'training.json'
 /** A training that runs writes its record at least so often. */
 export const heartbeatMs = 5_000
 const warningsMax = 5
+const failureLengthMax = 2000
 const silentMsMax = 4 * heartbeatMs
 
 export interface TrainingWorker {
@@ -101,6 +102,10 @@ export interface TrainingRecord {
   epsilon?: number
   /** What each standing site does, in words, by the id of its agent. */
   siteStates?: Readonly<Record<string, string>>
+  /** The same for those that are away, or whose program has ended. */
+  siteTroubles?: Readonly<Record<string, string>>
+  /** The error that has stopped the coordinator. */
+  failure?: string
   /** What was said about the plan before its first round. */
   warnings?: readonly string[]
   /** For the dashboard. Earlier versions wrote none. */
@@ -178,6 +183,11 @@ export function stateOf(record: TrainingRecord): TrainingState {
   return Date.now() - updatedMs < silentMsMax && isProcessRunning(processId, record.processStart)
     ? state
     : 'stopped'
+}
+
+export function enterFailure(record: TrainingRecord, error: unknown): void {
+  const text = error instanceof Error ? error.message : String(error)
+  record.failure = redactUrls(text).slice(0, failureLengthMax).toWellFormed()
 }
 
 /** Enters what the coordinator says into the record. Returns whether a user should see it at once. */

@@ -29,9 +29,11 @@ export function shownMetric(name: string, value: number): string {
   return `${printable(name, 40)} ${formatMetric(name, value)}`
 }
 
-/** What the standing sites do while the training waits for them. */
+/** What the standing sites do while the training waits for them. While it runs, only those in trouble. */
 export function awaitedSites(record: TrainingRecord): string[] {
-  return stateOf(record) === 'waiting' ? Object.values(record.siteStates ?? {}) : []
+  const state = stateOf(record)
+  if (state === 'waiting') return Object.values(record.siteStates ?? {})
+  return state === 'training' ? Object.values(record.siteTroubles ?? {}) : []
 }
 
 /** What one worker has measured in a round, or a dash. */
@@ -69,6 +71,9 @@ export function trainingLines(
   const format = (value: number) => formatMetric(metric ?? '', value)
   return [
     headline(record, home),
+    ...(record.failure === undefined
+      ? []
+      : [`failed: ${printable(record.failure, warningLengthMax)}`]),
     ...(record.warnings ?? []).map((text) => `warning: ${printable(text, warningLengthMax)}`),
     ...awaitedSites(record).map((text) => printable(text, warningLengthMax)),
     ...gapSummary(record),

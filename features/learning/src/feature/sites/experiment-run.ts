@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { backoffBoundMs, describeError, sleep } from '@myelin/base'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
+import { recordStart } from './experiment-history.ts'
 import type { SitesHost } from './host.ts'
 import { contactBackoff, restartPauseMs, stableMs, startsMax } from './limits.ts'
 import { runProgram } from './program-process.ts'
@@ -53,15 +54,18 @@ export class ExperimentRun {
 
   async #run(): Promise<void> {
     const { host, store, onChange } = this.#parts
+    const recordEnd = await recordStart(this.offer, this.#parts)
     const last = await this.#work().catch(
       (error: unknown): Progress => ({ state: 'failed', detail: detailOf(describeError(error)) }),
     )
     await forgetTrainer(host, store).catch((error: unknown) =>
       host.logger.log('warn', 'site-failed', { reason: describeError(error) }),
     )
+    const isStopped = this.#stopped.signal.aborted
+    await recordEnd(isStopped ? { state: 'stopped', detail: this.progress.detail } : last)
     Object.assign(this, { progress: last, hasEnded: true })
     const { trainer: agent, name: program, digest } = this.offer
-    const state = this.#stopped.signal.aborted ? 'stopped' : last.state
+    const state = isStopped ? 'stopped' : last.state
     host.logger.log('info', 'experiment-ended', { agent, program, digest, state })
     onChange()
   }

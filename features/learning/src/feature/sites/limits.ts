@@ -13,6 +13,10 @@ export const sitesMax = 256
 /** Coordinators that one site has joined. */
 export const coordinatorsMax = 16
 export const detailLengthMax = 300
+/** The experiments that a site remembers. */
+export const pastExperimentsMax = 100
+/** For this long, the health of a site warns that its last experiment has failed. */
+export const failureWarningMs = 24 * 3_600_000
 
 /** How long a coordinator holds a poll when it has no news. */
 export const pollMs = 20_000

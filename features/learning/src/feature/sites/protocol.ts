@@ -29,7 +29,7 @@ export const runId = matching(/^[0-9a-f]{32}$/)
 export const tokenCheck = text(32_768)
 
 /** After these, a site does nothing more for that run of the experiment. */
-const lastStates = ['refused', 'failed', 'finished', 'stopped'] as const
+export const lastStates = ['refused', 'failed', 'finished', 'stopped'] as const
 
 const reportCheck = openRecord({
   run: runId,

@@ -37,6 +37,10 @@ export class SiteRunner {
     this.#programs = programs
   }
 
+  get isRunning(): boolean {
+    return this.#run?.hasEnded === false
+  }
+
   /** Never rejects. With `restarts`, a running program begins again with the present terms. */
   review({ restarts = false } = {}): Promise<void> {
     return this.#mutex.run(this, async () => {

@@ -4,17 +4,21 @@ import { existsSync } from 'node:fs'
 import { describeError, shellWord } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { ProgramId } from './program.ts'
+import { failureWarningMs } from './limits.ts'
+import { isSameProgram, type ProgramId } from './program.ts'
 import { outputPath } from './program-process.ts'
 import type { Site } from './site.ts'
 import { openAccount } from './site-account.ts'
 import type { OfferedExperiment } from './site-runner.ts'
-import type { StoredProgram } from './site-store.ts'
+import type { PastExperiment, StoredProgram } from './site-store.ts'
 import type { SiteTerms } from './site-terms.ts'
+import { endText } from './site-words.ts'
 
 export interface ListedProgram extends ProgramId, Pick<StoredProgram, 'state' | 'from' | 'atMs'> {
   /** Whether another version with this name is approved. */
   readonly isChanged: boolean
+  /** Whether an experiment that is on offer has it. An agent of an earlier release does not say. */
+  readonly isOffered?: boolean
 }
 
 export interface SiteStatus {
@@ -32,6 +36,8 @@ export interface SiteStatus {
     readonly problem?: string | undefined
   }[]
   readonly experiments: readonly OfferedExperiment[]
+  /** The latest first. An agent of an earlier release has none. */
+  readonly past?: readonly PastExperiment[]
   readonly programs: readonly ListedProgram[]
   /** The file with what programs have printed. */
   readonly output: string
@@ -51,6 +57,10 @@ export async function statusOf(site: Site): Promise<SiteStatus> {
         describeError(error).replace('--home DIR', `--home ${shellWord(host.home.path ?? 'DIR')}`),
       ),
   )
+  const history = await site.store.history().catch((error) => {
+    problems.push(describeError(error))
+    return []
+  })
   return {
     isRunning: runner !== undefined,
     ...(runner && { processId: process.pid }),
@@ -62,18 +72,21 @@ export async function statusOf(site: Site): Promise<SiteStatus> {
       return { agent, name, isConnected, problem }
     }),
     experiments: runner?.experiments ?? [],
-    programs: listed(await site.store.programs()),
+    past: runner?.isRunning && history[0]?.end === undefined ? history.slice(1) : history,
+    programs: listed(site, await site.store.programs()),
     output: outputPath(host.home.path ?? ''),
     problems,
   }
 }
 
-export function listed(all: readonly StoredProgram[]): ListedProgram[] {
+export function listed({ runner }: Site, all: readonly StoredProgram[]): ListedProgram[] {
   return all.map(({ name, digest, state, from, atMs }) => {
     const isChanged = all.some(
       (one) => one.name === name && one.digest !== digest && one.state === 'approved',
     )
-    return { name, digest, state, from, atMs, isChanged }
+    const isOffered =
+      runner?.experiments.some((one) => isSameProgram(one, { name, digest })) ?? false
+    return { name, digest, state, from, atMs, isChanged, isOffered }
   })
 }
 
@@ -81,9 +94,10 @@ export async function siteHealth(site: Site): Promise<HealthLine[]> {
   const hint = 'see: myelin site status'
   try {
     if ((await site.store.site()) === undefined) return []
-    const { problems, coordinators, programs, experiments } = await statusOf(site)
+    const { problems, coordinators, programs, experiments, past = [] } = await statusOf(site)
     const waiting = programs.filter(({ state }) => state === 'waiting').length
     const warnings = [
+      ...past.slice(0, 1).flatMap((last) => failureWarnings(last, site.host.clock.wallMs())),
       ...(coordinators.length === 0 ? ['the site has no coordinator'] : []),
       ...coordinators.flatMap(({ agent, problem }) =>
         problem === undefined ? [] : `the site cannot reach its coordinator ${agent}`,
@@ -101,4 +115,11 @@ export async function siteHealth(site: Site): Promise<HealthLine[]> {
   } catch (error) {
     return [{ check: 'site', state: 'fault', says: describeError(error), mend: hint }]
   }
+}
+
+function failureWarnings(last: PastExperiment, nowMs: number): string[] {
+  const { name, end } = last
+  const hasFailed = end?.state === 'failed' || end?.state === 'refused'
+  if (!hasFailed || nowMs - end.atMs > failureWarningMs) return []
+  return [`in its last experiment, with ${name}, the site ${endText(last)}`]
 }

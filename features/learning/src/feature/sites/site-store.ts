@@ -8,12 +8,14 @@ import {
   type Checked,
   count,
   custom,
+  finite,
   flag,
   listOf,
   oneOf,
   openRecord,
   optional,
   record,
+  text,
   whole,
 } from '@myelin/base/check'
 import { canOthersChange } from '@myelin/command/surroundings'
@@ -25,14 +27,23 @@ import {
   openSecret,
   sealSecret,
 } from '@myelin/identity'
-import { coordinatorsMax } from './limits.ts'
+import { coordinatorsMax, detailLengthMax, pastExperimentsMax } from './limits.ts'
 import { siteStore } from './names.ts'
-import { idOf, type Program, type ProgramId, programCheck, programFault } from './program.ts'
-import { agentIdCheck, decodeJson, encodeJson } from './protocol.ts'
+import {
+  idOf,
+  type Program,
+  type ProgramId,
+  programCheck,
+  programDigest,
+  programFault,
+  programName,
+} from './program.ts'
+import { agentIdCheck, decodeJson, encodeJson, lastStates } from './protocol.ts'
 import { type Launch, launchCheck, termsCheck } from './site-terms.ts'
 
 const siteKey = `${siteStore}/site.json`
 const trainerKey = `${siteStore}/experiment.json`
+const historyKey = `${siteStore}/history.json`
 const programsPrefix = `${siteStore}/programs/`
 const associatedData = utf8Encode(siteKey)
 const version = whole(1, 1)
@@ -59,7 +70,29 @@ const storedProgramCheck = record({
   program: programCheck,
 })
 const trainerCheck = record({ version, trainer: agentIdCheck })
+const pastExperimentCheck = record({
+  from: agentIdCheck,
+  name: programName,
+  digest: programDigest,
+  startedMs: count,
+  /** Missing while it runs, and if the agent was killed meanwhile. */
+  end: optional(
+    record({
+      atMs: count,
+      state: oneOf(...lastStates),
+      detail: optional(text(4 * detailLengthMax)),
+    }),
+  ),
+  /** The ε of the privacy account before and after it. Missing if that was not known. */
+  spentBefore: optional(finite),
+  spentAfter: optional(finite),
+})
+const historyCheck = record({
+  version,
+  experiments: listOf(pastExperimentCheck, pastExperimentsMax),
+})
 
+export type PastExperiment = Checked<typeof pastExperimentCheck>
 export type SiteRecord = Checked<typeof siteCheck>
 export type StoredProgram = Checked<typeof storedProgramCheck> & ProgramId
 
@@ -145,9 +178,22 @@ export class SiteStore {
     else await this.#home.store.put(trainerKey, encodeJson({ version: 1, trainer }))
   }
 
+  /** The experiments that have run here, the latest first. */
+  async history(): Promise<readonly PastExperiment[]> {
+    return (await this.#read(historyKey, historyCheck))?.experiments ?? []
+  }
+
+  /** Adds an experiment, or replaces the entry of its start. */
+  async saveExperiment(one: PastExperiment): Promise<void> {
+    const others = (await this.history()).filter(({ startedMs }) => startedMs !== one.startedMs)
+    const experiments = [one, ...others].slice(0, pastExperimentsMax)
+    await this.#home.store.put(historyKey, encodeJson({ version: 1, experiments }))
+  }
+
   /** The site goes last, so that an interrupted call can be repeated. */
   async clear(): Promise<void> {
     await this.clearPrograms()
+    await this.#home.store.delete(historyKey)
     await this.#home.store.delete(siteKey)
   }
 

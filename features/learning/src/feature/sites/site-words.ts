@@ -1,9 +1,12 @@
 // The states of sites and their terms, in the words that people read. Pure.
 
-import type { SiteState } from './methods.ts'
-import type { SiteStatus } from './site-status.ts'
+import type { Progress } from './protocol.ts'
+import type { PastExperiment } from './site-store.ts'
+import type { SiteTerms } from './site-terms.ts'
 
-const stateWords: Readonly<Record<SiteState['state'], string>> = {
+type State = Progress['state'] | 'away'
+
+const stateWords: Readonly<Record<State, string>> = {
   away: 'is away',
   approval: 'waits for its owner to approve the program',
   busy: 'is busy with another experiment',
@@ -18,11 +21,34 @@ const stateWords: Readonly<Record<SiteState['state'], string>> = {
   finished: 'has finished',
 }
 
-export function stateText({ state, detail }: Pick<SiteState, 'state' | 'detail'>): string {
+export function stateText({
+  state,
+  detail,
+}: { readonly state: State } & Pick<Progress, 'detail'>): string {
   return `${stateWords[state]}${detail === undefined ? '' : `: ${detail}`}`
 }
 
-export function termFacts({ terms, spent }: SiteStatus): [label: string, value: string][] {
+/** An experiment that was stopped here need not have failed elsewhere. */
+export function endText({ end }: PastExperiment): string {
+  if (end === undefined) return 'was interrupted'
+  if (end.state !== 'stopped') return stateText(end)
+  return `was stopped${end.detail === undefined ? '' : `: ${end.detail}`}`
+}
+
+/** ε does not add up, so this is by how much the experiment has raised the total. */
+export function spendingText({ spentBefore, spentAfter }: PastExperiment): string {
+  if (spentBefore === undefined || spentAfter === undefined) return 'unknown'
+  if (spentAfter <= spentBefore) return 'nothing on the account'
+  return `ε ${(spentAfter - spentBefore).toFixed(2)}, to a total of ${spentAfter.toFixed(2)}`
+}
+
+export function termFacts({
+  terms,
+  spent,
+}: {
+  readonly terms: SiteTerms
+  readonly spent?: number
+}): [label: string, value: string][] {
   const { data, budget, isPrivate, fellows } = terms
   const used =
     spent === undefined ? 'an unknown part' : Number.isFinite(spent) ? spent.toFixed(2) : 'all'

@@ -43,6 +43,7 @@ export const learnStatus = defineCommand({
       ...(epsilon !== undefined && { epsilon }),
       ...(warnings && { warnings }),
       ...(siteStates && { siteStates }),
+      ...(record.failure !== undefined && { failure: record.failure }),
       startedMs,
       updatedMs,
     }

@@ -59,15 +59,19 @@ export const swarmCoordinate = define({
   run: async ({ host, options, output, signal }) => {
     const folder = options.record ?? options.home
     await using record = folder === undefined ? undefined : new CoordinatorRecord(folder, options)
+    const stopped = orParentGone(signal)
     await coordinateTraining(options, {
       host,
-      signal: orParentGone(signal),
+      signal: stopped,
       onPlan: async (plan) => await record?.open(plan),
       onTurn: (turn) => record?.onTurn(turn),
       say: (line) => {
         record?.hear(line)
         output.record(line, () => lineText(line))
       },
+    }).catch((error: unknown) => {
+      if (!stopped.aborted) record?.fail(error)
+      throw error
     })
     return 0
   },

@@ -11,13 +11,16 @@ import {
 } from '@myelin/command'
 import { confinementOf, lostConfinement, lostWarning } from '@myelin/command/surroundings'
 import type { SiteStatus } from '../site-status.ts'
-import { stateText, termFacts } from '../site-words.ts'
+import { endText, spendingText, stateText, termFacts } from '../site-words.ts'
 import { givesSetup, launchOf, setupOptions, termsOf } from './setup-options.ts'
 import { openSite, orTooOld } from './site-agent.ts'
 
 const tokenBytesMax = 32_768
 const notRunning =
   'the agent is not running; start it with "myelin up", or "myelin service install"'
+
+/** --json has all of them. */
+const pastShownMax = 5
 
 export const siteJoin = defineCommand({
   name: 'site join',
@@ -113,7 +116,7 @@ export const siteLeave = defineCommand({
 })
 
 function statusLines(status: SiteStatus): string[] {
-  const { isRunning, coordinators, experiments, programs, problems } = status
+  const { isRunning, coordinators, experiments, programs, problems, past = [] } = status
   const count = (wanted: string) => programs.filter(({ state }) => state === wanted).length
   const rows = [
     ...termFacts(status),
@@ -126,6 +129,12 @@ function statusLines(status: SiteStatus): string[] {
       `${count('approved')} approved, ${count('waiting')} waiting; see "myelin site programs"`,
     ],
     ...experiments.map((one) => ['experiment', `${one.name}: this site ${stateText(one)}`]),
+    ...past
+      .slice(0, pastShownMax)
+      .map((one) => [
+        'past',
+        `${one.name}: this site ${endText(one)}; spent: ${spendingText(one)}`,
+      ]),
     ['output', status.output],
     ...[...problems, ...(isRunning ? [] : [notRunning])].map((problem) => ['problem', problem]),
   ]

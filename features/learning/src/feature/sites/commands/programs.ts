@@ -137,6 +137,7 @@ async function findProgram(
   throw usageError(`the site has ${fault}; see: myelin site programs`)
 }
 
-function stateOf({ state, isChanged }: ListedProgram): string {
-  return state === 'waiting' ? `waiting (${isChanged ? 'changed' : 'new'})` : state
+function stateOf({ state, isChanged, isOffered }: ListedProgram): string {
+  const offer = isOffered === false ? ', not on offer' : ''
+  return state === 'waiting' ? `waiting (${isChanged ? 'changed' : 'new'})${offer}` : state
 }
