@@ -82,7 +82,7 @@ test(
     await button('Delete for good: dead letter 1').waitFor()
     assert.equal(box.stats.deadLetters, 3, 'one click deletes nothing')
     await button('Delete for good: dead letter 1').click()
-    await page.getByRole('main').getByText('Dead letter 1 is deleted.').waitFor()
+    await page.getByRole('status').getByText('Dead letter 1 is deleted.').waitFor()
     await button('Retry: dead letter 2').click()
     await goTo(page, 'Health')
     await page.getByText('1 mail waits for away', { exact: true }).waitFor()
