@@ -8,6 +8,7 @@ import { type FeatureHealth, isInStore } from '@myelin/feature'
 import { createdEnding, damageAdvice, wasCreated } from '@myelin/storage'
 import { builtInFeatures, ownStores } from '../features/feature-list.ts'
 import { damageLine } from '../health/store-lines.ts'
+import { homeVersionName, versionAdvice } from '../home/home-version.ts'
 import { databaseName, namesIn, unlessGone } from './home-files.ts'
 import { type FilePlace, placeOf } from './inner-homes.ts'
 import { threadCode } from './verify-thread-code.ts'
@@ -73,15 +74,16 @@ async function damageOfFile(
   { name, store }: FilePlace,
 ): Promise<Pick<DamagedFile, 'reason' | 'advice'> | undefined> {
   // The other folders hold files of the user, or what was set aside.
-  const isInUse = name.includes('/')
-    ? store !== undefined && store.opensFeature !== false
-    : isOwn(name)
+  const isInUse = /^(?:keys\/)?[^/]+$/.test(name)
+    ? isOwn(name)
+    : store !== undefined && store.opensFeature !== false
   if (!isInUse) return undefined
   if (!/\.(?:json|key)$/.test(name)) return await store?.findDamage?.(path)
   const text = await readFile(path, 'utf8')
   // Some keys are text or bytes.
   const isOther = name.endsWith('.key') && !/^(?:$|\0{8}|\{\s*")/.test(text)
-  return isOther || isJson(text) ? undefined : { reason: 'it is no JSON', advice: takeFromBackup }
+  const advice = name === homeVersionName ? versionAdvice : takeFromBackup
+  return isOther || isJson(text) ? undefined : { reason: 'it is no JSON', advice }
 }
 
 function isOwn(name: string): boolean {
