@@ -17,7 +17,7 @@ import { after, before, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { filesIn, Machine, until } from '@myelin/fixtures/duties'
 import { damagedForms, databasesIn } from '@myelin/fixtures/duties/damaged-stores'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { attachAgent, createAgent, type NodeAgent } from '@myelin/node'
 import { findDamage } from '@myelin/storage'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-damaged-'))
@@ -204,15 +204,23 @@ test('backup and doctor also read keys, deeper files and the log of a cluster', 
   await using eva = new Machine(root, 'eva')
   await eva.ok('init', 'eva')
   {
-    await using agent = await start(copyTo(eva.home))
+    await using agent = await createAgent({
+      home: copyTo(eva.home),
+      keys: { postQuantum: 'ml-dsa-65' },
+      logger: silentLogger,
+    })
     await agent.cluster.start([agent.id])
     for (const key of ['a', 'b', 'c']) await agent.cluster.put(key, Buffer.from(long(key)))
   }
   await eva.ok('backup', join(root, 'sound'))
   const named = (start: string) => filesIn(eva.home).find((name) => name.startsWith(start)) ?? start
-  for (const name of ['vault.key', 'topics/retained.json', 'cluster/log-', 'cluster/snap'].map(
-    named,
-  )) {
+  for (const name of [
+    'vault.key',
+    'keys/',
+    'topics/retained.json',
+    'cluster/log-',
+    'cluster/snap',
+  ].map(named)) {
     const whole = readFileSync(join(eva.home, name))
     writeFileSync(join(eva.home, name), Buffer.from(whole).fill(0, 0, Math.min(20, whole.length)))
     for (const words of [['backup', join(root, 'unsound')], ['doctor']]) {
@@ -245,8 +253,11 @@ test('a deleted database does not read as empty, and no cursor is given again af
   for (const words of [['job', 'list'], ['inbox'], ['outbox'], ['dead-letters']])
     assert.match((await cem.run(...words)).stderr, /the file is gone/, words.join(' '))
   {
-    await using agent = await start(cem.home)
+    await using agent = await createAgent({ home: cem.home, control: true, logger: silentLogger })
     await assert.rejects(reads.mail(agent), /the file is gone/)
+    await using attached = await attachAgent({ home: cem.home })
+    using reader = attached.mail.inbox()
+    await assert.rejects(reader.next({ timeoutMs: 1000 }), /the file is gone/)
   }
   await cem.ok('repair', '--yes')
   await using agent = await start(cem.home)

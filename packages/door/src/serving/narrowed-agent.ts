@@ -319,6 +319,7 @@ export class NarrowedAgent {
       else for (const type of types) this.#checks.useType(type)
     }
     check()
+    this.#agent.mail.box.requireUndamaged()
     const reader = this.#agent.mail.inbox({ types, attemptsMax, from: this.#rights.allowsPeer })
     const next = async (signal?: AbortSignal): Promise<ArrivedMail | undefined> => {
       let mail = await reader.next({ signal })

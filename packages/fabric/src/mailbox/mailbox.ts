@@ -112,6 +112,11 @@ export class Mailbox {
     return this.#parts.store.failure
   }
 
+  /** Throws if its store has damage that it cannot repair, so that it does not look empty. @internal */
+  requireUndamaged(): void {
+    if (this.#parts.store.isDamaged) throw this.storeFailure
+  }
+
   /** @internal */
   get hasFailed(): boolean {
     return this.storeFailure !== undefined
@@ -200,6 +205,7 @@ export class Mailbox {
     const state = {
       mailDispatcher: () => this.#contents.mailDispatcher,
       isOver: () => this.#hasEnded(),
+      requireUndamaged: () => this.requireUndamaged(),
       traceOf: (mail: InboxMail) => this.traces.of(mail),
     }
     return new MailReader({ store, clock, decode, drain, ...state }, options)

@@ -67,6 +67,7 @@ export interface MailReaderParts {
   mailDispatcher(): MailDispatcher
   /** Whether no mail will be delivered any more. */
   isOver(): boolean
+  requireUndamaged(): void
   traceOf?(mail: InboxMail): string | undefined
   /** Decodes the payload with the codec of its type; undefined if it does not fit. */
   decode(mail: InboxMail): { readonly payload: unknown } | undefined
@@ -124,10 +125,8 @@ class MailSource implements ReaderSource<TakenMail> {
     return this.#parts.isOver()
   }
 
-  /** A damaged mailbox must not look like an empty one. */
   async catchUp(): Promise<void> {
-    const { store } = this.#parts
-    if (store.isDamaged) throw store.failure
+    this.#parts.requireUndamaged()
   }
 
   close(): void {
