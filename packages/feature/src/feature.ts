@@ -187,8 +187,8 @@ export interface Feature<
   /** Makes a restored home safe to use. Returns what its owner still has to do, in sentences. */
   restore?(restoring: Restoring): Promise<readonly string[]> | readonly string[]
   /**
-   * Converts the stores of a built-in feature in a home of the earlier version `found`, before `attach`. It is called
-   * again after a crash, and if it throws, the agent does not start.
+   * Converts the stores of a built-in feature in a home of the earlier version `found`, before `attach`. If it throws
+   * or is interrupted, the next start calls it again, and the feature opens meanwhile.
    * @internal
    */
   migrate?(host: HostOf<Settings, Shape>, found: number): Promise<void>

@@ -215,7 +215,9 @@ async function compose(
       watchRemovals({ box: named.mail.box, trust: belongings.home.trust, isRemoved, logger }),
     )
     const folder = creation.options.store === undefined ? creation.configuration.home : undefined
-    await migrateHome(belongings.home, folder, (found) => agent.features.migrate(found))
+    await migrateHome({ ...belongings.home, folder, logger }, (found) =>
+      agent.features.migrate(found),
+    )
     await agent.features.attach(agent)
     const { isolated } = agent.features
     if (isolation === undefined) ways.push(...agent.features.transports)

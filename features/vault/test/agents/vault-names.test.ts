@@ -1,7 +1,7 @@
 // Which vault a name means, whatever peers offer and whatever has happened to the files.
 
 import assert from 'node:assert/strict'
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
@@ -117,6 +117,31 @@ test(
     await assert.rejects(alice.vault.open('plans'), /can mean 2 vaults/)
     assert.deepEqual(await alice.vault.offers(), [{ id: offered.id, name: 'notes', from: bob.id }])
     assert.equal((await (await homes.start()).vault.join(offered.id)).get('of'), 'bob')
+  },
+)
+
+test(
+  'the stored offer of an earlier home is converted at a later start, if not at the first',
+  slow,
+  async () => {
+    await using homes = new VaultHomes()
+    await homes.start()
+    const bob = await homes.peer('bob')
+    const { id } = await homes.share(bob, 'notes')
+    await homes.alice.vault.join(id)
+    const inHome = (name: string) => join(homes.fileOf(id), '../..', name)
+    const first = await homes.start(() => {
+      rmSync(inHome('myelin-format.json'))
+      renameSync(inHome('vault.key'), inHome('key-elsewhere'))
+      using database = new DatabaseSync(homes.fileOf(id))
+      database.exec(
+        "UPDATE record SET value = CAST('invited' AS BLOB), checksum = NULL WHERE name = 'state'",
+      )
+    })
+    assert.deepEqual(await first.vault.offers(), [])
+    assert.ok(homes.events.includes('home-not-converted'))
+    const second = await homes.start(() => renameSync(inHome('key-elsewhere'), inHome('vault.key')))
+    assert.deepEqual(await second.vault.offers(), [{ id, name: 'notes', from: bob.id }])
   },
 )
 

@@ -65,8 +65,10 @@ export async function openHome(options: HomeOptions): Promise<Home> {
   const { keys, isNew, close: releaseKeys } = found
   opened.defer(releaseKeys)
   const version = isNew ? homeVersion : stored
-  if (version > stored) await writeHomeVersion(store)
-  await migrateOwnFiles(store, version)
+  // If this fails, `migrateHome` tries again and reports it.
+  await (version > stored ? writeHomeVersion(store) : migrateOwnFiles(store, version)).catch(
+    () => {},
+  )
   const [trust, tokens] = [
     await TrustStore.open(store, systemClock),
     await JoinTokenBook.open(store),

@@ -129,7 +129,7 @@ test("the agent keeps its port beside a program's ports.json", async () => {
   const features = [{ name: 'ships', open, stores: [{ ...plain, path: 'ports.json' }] }]
   await using _ = await createAgent({ store, features, listen: ['/ip4/127.0.0.1/tcp/0'] })
   assert.deepEqual(await store.get('ports.json'), utf8Encode('["Kiel"]'))
-  assert.deepEqual(await store.list('myelin-'), ['myelin-ports.json'])
+  assert.deepEqual(await store.list('myelin-'), ['myelin-format.json', 'myelin-ports.json'])
 })
 
 test('a program registers and handles the type of a feature that it does not use', async () => {

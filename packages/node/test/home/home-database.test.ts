@@ -138,7 +138,7 @@ test('documents of version 0.1 are taken over whole, and again when they are res
   assert.equal((await PeerMemory.open(first.store)).get(bob)?.isJoined, true)
   assert.deepEqual(
     (await readdir(path)).filter((name) => name.endsWith('.json')),
-    [],
+    ['myelin-format.json'],
   )
   await first.trust.remove(carol)
   await first.close()

@@ -6,6 +6,7 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { silentLogger as logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { migrateHome, readHomeVersion } from '../../src/home/home-version.ts'
@@ -54,23 +55,41 @@ test('a damaged version is named, and is not taken for the first', async () => {
 test('a conversion that fails is repeated, and one that has passed is not', async () => {
   const store = memoryStore()
   const found: number[] = []
-  const start = async (error?: Error) =>
-    migrateHome({ store, version: await readHomeVersion(store) }, undefined, async (version) => {
+  const start = async (error?: Error) => {
+    const home = { store, version: await readHomeVersion(store), folder: undefined, logger }
+    await migrateHome(home, async (version) => {
       found.push(version)
       if (error) throw error
     })
-  await assert.rejects(start(new Error('no room')), /no room/)
+  }
+  await start(new Error('no room'))
   await start()
   await start()
   assert.deepEqual(found, [1, 1])
 })
 
-test('an earlier home that cannot be written starts', async () => {
+test('an earlier home starts on a full disk, and is converted when there is room', async () => {
   const store = memoryStore()
   await (await createAgent({ store })).close()
+  await using peer = await createAgent()
+  const pin = { agent: peer.id, key: '0'.repeat(64), source: 'certificate' }
+  await store.put('post-quantum-pins.json', Buffer.from(JSON.stringify([pin])))
   await store.delete('myelin-format.json')
-  const put = (key: string, bytes: Uint8Array) =>
-    key === 'myelin-format.json' ? Promise.reject(new Error('EROFS')) : store.put(key, bytes)
-  await (await createAgent({ store: { ...store, put } })).close()
+  const put = () => Promise.reject(new Error('ENOSPC'))
+  await (await createAgent({ store: { ...store, put }, logger })).close()
   assert.equal(await readHomeVersion(store), 1)
+  await using agent = await createAgent({ store })
+  assert.deepEqual(agent.security.access.postQuantum.pins.list(), [{ ...pin, certifiedMs: 0 }])
+  assert.equal(await readHomeVersion(store), 2)
+})
+
+test('a second agent does not wait for the one that converts the home', async () => {
+  await using at = await usedHome()
+  const home = { store: memoryStore(), version: 1, folder: at.home, logger }
+  const calls: string[] = []
+  await migrateHome(home, async () => {
+    calls.push('first')
+    await migrateHome(home, async () => void calls.push('second'))
+  })
+  assert.deepEqual([calls, await readHomeVersion(home.store)], [['first'], 2])
 })
