@@ -4,6 +4,7 @@
 //
 //   npm run install:servers                what is ready to run
 //   npm run install:servers -- --build     what must be compiled, too: takes minutes, once for each user
+//   npm run install:servers -- --only NAME just one of those that --build makes, such as axe-core
 //   npm run install:servers -- --pytorch   also PyTorch and Transformers, for the stages with language models
 //   npm run install:servers -- --newest    also the newest etcd and NATS, for: npm run lab -- stores
 //   npm run install:servers -- --collector also an OpenTelemetry Collector, for the lab's servers and deploys
@@ -52,12 +53,20 @@ const buildMs = 900_000
 const { values } = parseArgs({
   options: {
     build: { type: 'boolean', default: false },
+    only: { type: 'string' },
     pytorch: { type: 'boolean' },
     newest: { type: 'boolean' },
     collector: { type: 'boolean' },
   },
 })
 process.env.PATH = [join(tools, 'bin'), process.env.PATH].join(delimiter)
+if (values.only !== undefined) {
+  const server = toBuild.find((one) => one.package === values.only)
+  if (server === undefined)
+    throw new Error(`--only takes one of: ${toBuild.map((one) => one.package).join(', ')}`)
+  if (isDue(server)) build(server)
+  process.exit(Number(isDue(server)))
+}
 const all = [...fromDebian, ...browsers, ...fromCondaForge, ...fromNpm, ...toBuild]
 all.push(fipsProvider, vdafVectors)
 if (values.newest) all.push(...newest)
