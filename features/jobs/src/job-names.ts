@@ -12,7 +12,7 @@ export interface JobNames {
 
 /** A job has to fit all that is given. */
 export interface JobQuery extends JobNames {
-  /** Whole words of the key and the labels, or the start or the end of the id. */
+  /** Whole words of the key and the labels, or the start or the end of the id. Between two `*`, parts of words match too, also of the queue's name. */
   readonly search?: string | undefined
   /** Only jobs that have not ended, and need a worker of this version. */
   readonly version?: number | undefined
@@ -43,22 +43,39 @@ export function idPartsOf(search = ''): { readonly start?: string; readonly end?
   }
 }
 
+/** Whether a search matches parts of words, as `*471*` does. */
+export function isByParts(search = ''): boolean {
+  return /^\*.+\*$/s.test(search)
+}
+
+export function queueHasPart(queue: string, part: string): boolean {
+  return wordsOf(queue).some((word) => word.includes(part))
+}
+
 /** Tests what never changes. `words` are the job's `indexedWords`. */
 export function nameTest(
   query: JobQuery,
-): (job: JobNames & { readonly id: string }, words?: string) => boolean {
+): (job: JobNames & Pick<JobStatus, 'id' | 'queue'>, words?: string) => boolean {
   const { idempotencyKey: key, labels = {}, search } = query
-  const { start, end } = idPartsOf(search)
-  const wanted = wordsOf(search ?? '').map((word) => ` ${word} `)
+  const id = idPartsOf(search)
+  const byParts = isByParts(search)
+  const wanted = wordsOf(search ?? '').map((word) => ({ word, id: idPartsOf(word) }))
   const pairs = Object.entries(labels)
   return (job, words) => {
     if (key !== undefined && key !== job.idempotencyKey) return false
     if (!pairs.every(([name, value]) => job.labels?.[name] === value)) return false
-    if (search === undefined || (start && job.id.startsWith(start))) return true
-    if (end && job.id.endsWith(end)) return true
+    if (search === undefined || fitsId(job.id, id)) return true
     const own = words ?? indexedWords(job)
-    return wanted.length > 0 && wanted.every((word) => own.includes(word))
+    const fits = ({ word, id }: (typeof wanted)[number]): boolean =>
+      byParts
+        ? own.includes(word) || fitsId(job.id, id) || queueHasPart(job.queue, word)
+        : own.includes(` ${word} `)
+    return wanted.length > 0 && wanted.every(fits)
   }
+}
+
+function fitsId(id: string, { start, end }: ReturnType<typeof idPartsOf>): boolean {
+  return (start !== undefined && id.startsWith(start)) || (end !== undefined && id.endsWith(end))
 }
 
 /** Tests the rest of a search. */

@@ -36,7 +36,7 @@ export function searchedJobs(
   const hasName = nameTest(query)
   const fits = (job: JobEntry): boolean =>
     fitsState(query, { ...job, version: versionOf(job) }) &&
-    hasName({ ...rows.names.of(job.seq), id: job.id })
+    hasName({ ...rows.names.of(job.seq), id: job.id, queue: job.queue })
   const jobs = rows.names
     .candidates(query, beforeSeqOf(states, caller, query))
     .filter((job) => maySee(caller, job))

@@ -6,8 +6,10 @@ import {
   hasNames,
   idPartsOf,
   indexedWords,
+  isByParts,
   type JobNames,
   type JobSearch,
+  queueHasPart,
   wordsOf,
 } from '../job-names.ts'
 import type { JobEntry } from './job-entry.ts'
@@ -18,6 +20,8 @@ export const namesSchema =
 
 /** The jobs that one statement returns, so that a word that all jobs have costs little. */
 const batchLength = 256
+/** A statement looks for so many parts of words. The others are tested in the jobs that it returns. */
+const partsMax = 8
 
 const columns = 'SELECT seq, queue, submitter'
 const fits = 'seq < ?1 AND (?2 IS NULL OR queue = ?2) AND (?3 IS NULL OR state = ?3)'
@@ -68,7 +72,8 @@ export class NameRows {
         .map(([seq, queue, submitter]) => ({ seq, queue, submitter }) as Candidate)
     if (!hasNames(query) && query.search === undefined)
       return void (yield* select(beforeSeq, [unfinished]))
-    const statements = statementsOf(query)
+    const statements =
+      isByParts(query.search) && !hasNames(query) ? this.#byParts(query) : statementsOf(query)
     for (let before = beforeSeq; ; ) {
       const found = statements.flatMap((statement) => select(before, statement))
       const distinct = new Map(found.map((job) => [job.seq, job]))
@@ -78,6 +83,25 @@ export class NameRows {
       if (last === undefined) return
       before = last.seq
     }
+  }
+
+  /** No index finds a part of a word, so this reads every job. One would slow down each submit. */
+  #byParts({ search = '' }: JobSearch): readonly Statement[] {
+    const parts = rarestFirst(search).slice(0, partsMax)
+    if (parts.length === 0) return []
+    const queues = this.#database.rows('SELECT DISTINCT queue FROM job').flat() as string[]
+    const tests = parts.map((_, index) => {
+      const [part, inQueue, start, end] = [4, 5, 6, 7].map((first) => `?${first + 4 * index}`)
+      return `(instr(words, ${part}) OR queue IN (SELECT value FROM json_each(${inQueue}))
+        OR id GLOB ${start} OR id GLOB ${end})`
+    })
+    const values = parts.flatMap((part) => {
+      const { start, end } = idPartsOf(part)
+      const inQueue = JSON.stringify(queues.filter((queue) => queueHasPart(queue, part)))
+      return [part, inQueue, start ? `${start}*` : null, end ? `*${end}` : null]
+    })
+    const from = 'FROM job NOT INDEXED LEFT JOIN name USING (seq)'
+    return [[`${columns} ${from} WHERE ${fits} AND ${tests.join(' AND ')} ${newest}`, ...values]]
   }
 }
 
@@ -92,7 +116,8 @@ function statementsOf(query: JobSearch): readonly Statement[] {
     return [byNames, rarest, JSON.stringify(rest), JSON.stringify(pairs), idempotencyKey]
   }
   const { start, end } = idPartsOf(search)
-  if (hasNames(query)) return [named(`${indexedWords(query)} ${start ? '' : search}`)]
+  if (hasNames(query))
+    return [named(`${indexedWords(query)} ${start || isByParts(search) ? '' : search}`)]
   const globs = [start && `${start}*`, end && `*${end}`]
   const byIds = globs.flatMap((glob): Statement[] => (glob ? [[byId, glob]] : []))
   return wordsOf(search).length === 0 ? [] : [...byIds, named(search)]

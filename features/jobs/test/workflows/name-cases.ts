@@ -40,6 +40,14 @@ export const nameCases: Cases = {
       assert.deepEqual(await found({ search }), ['order-4711'], search)
     for (const search of [plain.id, plain.id.slice(0, 14), `…${plain.id.slice(-8)}`])
       assert.deepEqual(await found({ search }), [plain.id], search)
+    for (const [search, keys] of [
+      ['*4711*', ['order-14711', 'order-47110', 'order-4711']],
+      ['*OTH rder-47*', ['order-4712']],
+      [`*q …${plain.id.slice(-8)}*`, [plain.id]],
+      ['*%*', []],
+    ] as const)
+      assert.deepEqual(await found({ search }), keys, search)
+    assert.deepEqual(await found({ search: '*711*', labels: { customer: 'Bo' } }), ['order-47110'])
     assert.deepEqual(await found({ idempotencyKey: 'order-4711' }), ['order-4711'])
     assert.deepEqual(await found({ idempotencyKey: 'order 4711' }), [])
     assert.deepEqual(await found({ labels: { customer: 'Bo' } }), ['order-4712', 'order-47110'])

@@ -23,7 +23,7 @@ export const jobList = defineCommand({
       kind: 'text',
       value: 'TEXT',
       describes:
-        'Only jobs with these words in their key or labels, or whose id begins or ends so.',
+        'Only jobs with these words in their key or labels, or whose id begins or ends so. "*471*" matches parts of words.',
     },
     label: {
       kind: 'text',
