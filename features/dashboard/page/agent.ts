@@ -115,9 +115,14 @@ function pageJoiner(): (news: object) => News {
 }
 
 async function request(path: string, options: RequestInit): Promise<Response> {
-  const headers = { authorization: `Bearer ${sessionStorage.getItem(keyName) ?? ''}` }
+  const key = sessionStorage.getItem(keyName)
+  const headers = { authorization: `Bearer ${key ?? ''}` }
   const response = await fetch(path, { ...options, headers })
   if (response.status !== 401) return response
   sessionStorage.removeItem(keyName)
-  throw new SignedOut('A page stays signed in until its last tab is closed or the agent restarts.')
+  throw new SignedOut(
+    key === null
+      ? 'A page stays signed in until its last tab is closed or the agent restarts.'
+      : 'The agent has restarted, or it has signed this page out after a long time without use.',
+  )
 }

@@ -4,12 +4,14 @@ import type { PartName } from '@myelin/dashboard'
 import type { VNode } from 'preact'
 import { type Address, hrefOf } from './address.ts'
 import type { Wanted } from './agent.ts'
+import { ViewIcon } from './icons.tsx'
 import { needCount, state } from './store.ts'
 import { CodingAgents } from './views/coding-agents.tsx'
 import { Health } from './views/health.tsx'
 import { Mesh, Work } from './views/mesh.tsx'
 import { NeedsYou } from './views/needs-you.tsx'
 import { SuppliedView } from './views/supplied-view.tsx'
+import { errorText } from './words.ts'
 
 export const shellParts: readonly PartName[] = [
   ...(['self', 'machine', 'owner', 'hasAssistants', 'views'] as const),
@@ -39,10 +41,10 @@ const ownViews = new Map<string, { View(): VNode; readonly parts: readonly PartN
 ])
 
 const connections = {
-  opening: 'connecting',
-  open: 'connected',
-  lost: 'lost',
-  'signed-out': 'signed out',
+  opening: 'Connecting',
+  open: 'Connected',
+  lost: 'Lost',
+  'signed-out': 'Signed out',
 }
 
 export function wantedFor(address: Address): Wanted {
@@ -78,6 +80,7 @@ export function App(): VNode {
           Skip to the content
         </button>
         <div class="agent">
+          <img src="icon.svg" alt="" />
           <strong>
             <bdi>{news.machine || self?.name || 'Myelin'}</bdi>
           </strong>
@@ -127,6 +130,7 @@ function Navigation(): VNode {
           href={hrefOf(name)}
           aria-current={name === state.address.view ? 'page' : undefined}
         >
+          <ViewIcon name={name} />
           {title}
           {name === '' && count > 0 && <span class="count"> {count}</span>}
         </a>
@@ -156,7 +160,7 @@ function Staleness(): VNode | null {
   return (
     <p class="banner" role="alert">
       <strong>This view may be out of date:</strong>{' '}
-      <bdi>{[...new Set(faults.map(([, says]) => says))].join('; ')}</bdi>
+      <bdi>{[...new Set(faults.map(([, says]) => errorText(String(says))))].join('; ')}</bdi>
     </p>
   )
 }

@@ -5,6 +5,7 @@ import { options, render } from 'preact'
 import { currentAddress } from './address.ts'
 import { enter, type News, readNews, SignedOut, shareKey } from './agent.ts'
 import { App, shellParts, wantedFor } from './app.tsx'
+import { drawGuarded } from './click-guard.ts'
 import { notify } from './notices.tsx'
 import { changed, connectionIs, drawWith, needCount, state, take } from './store.ts'
 
@@ -34,7 +35,7 @@ function shown(child: unknown): unknown {
 /** The keyboard stays where it is, or goes to the heading if its element has left the page. */
 function draw(): void {
   const focused = document.activeElement
-  render(<App />, document.body)
+  drawGuarded(() => render(<App />, document.body))
   const heading = document.querySelector<HTMLElement>('main h1')
   if (isNewView && heading !== null) {
     isNewView = false
@@ -81,6 +82,7 @@ function turnTo(): void {
   if (state.connection === 'signed-out') connectionIs('opening', '')
   if (address.text === before.text) return
   state.address = address
+  state.selected.clear()
   if (address.text.split('?')[0] !== before.text.split('?')[0]) {
     isNewView = state.connection !== 'opening'
     state.samples = []

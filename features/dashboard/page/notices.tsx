@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact'
 import type { News } from './agent.ts'
+import { ButtonLabel } from './icons.tsx'
 import { changed, needCount } from './store.ts'
 
 let known: Set<string> | undefined
@@ -30,7 +31,7 @@ export function NoticeOffer(): VNode | null {
   return (
     <div class="actions">
       <button type="button" onClick={() => Notification.requestPermission().then(changed)}>
-        Notify me
+        <ButtonLabel text="Notify me" />
       </button>
     </div>
   )

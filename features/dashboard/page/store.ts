@@ -2,6 +2,7 @@
 
 import { type Address, currentAddress } from './address.ts'
 import { call, type News, SignedOut } from './agent.ts'
+import { errorText } from './words.ts'
 
 export interface State {
   address: Address
@@ -24,6 +25,8 @@ export interface State {
   readonly drafts: Map<string, string>
   /** What the person has just decided, until the agent leaves it out. */
   readonly settled: Set<string>
+  /** The selected rows of the page. */
+  readonly selected: Set<string>
   /** The latest metrics, while a view shows them. */
   samples: readonly { readonly atMs: number; readonly metrics: NonNullable<News['metrics']> }[]
 }
@@ -40,6 +43,7 @@ export const state: State = {
   busy: new Set(),
   drafts: new Map(),
   settled: new Set(),
+  selected: new Set(),
   samples: [],
 }
 
@@ -103,6 +107,8 @@ export interface Deed<Value> {
   readonly notice?: string | ((value: Value) => string)
   /** Hides the question `about` at once. */
   readonly settles?: boolean
+  /** The address to which the page goes afterwards. */
+  readonly next?: string | undefined
 }
 
 /** Calls the agent, and resolves with undefined if that has failed. */
@@ -110,7 +116,8 @@ export async function act<Value = null>(
   deed: Deed<Value>,
   report?: (outcome: string) => void,
 ): Promise<Value | undefined> {
-  const { about, notice } = deed
+  const { about, notice, next } = deed
+  const { address } = state
   if (state.busy.has(about)) return undefined
   state.busy.add(about)
   state.faults.delete(about)
@@ -124,9 +131,10 @@ export async function act<Value = null>(
       report?.(outcome)
     } else if (state.notice === unconfirmed) tell('')
     if (deed.settles) state.settled.add(about)
+    if (next !== undefined && state.address === address) location.replace(next)
     return value
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = errorText(error instanceof Error ? error.message : String(error))
     if (error instanceof SignedOut) connectionIs('signed-out', message)
     else {
       state.faults.set(about, message)

@@ -2,6 +2,7 @@
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 const numbers = new Intl.NumberFormat('en', { maximumSignificantDigits: 4 })
+const dates = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'medium' })
 
 /** A whole number stays exact. */
 export function numberText(value: number): string {
@@ -29,6 +30,16 @@ export function elapsedText(ms: number): string {
 export function momentText(atMs: number, nowMs: number): string {
   if (Math.abs(atMs - nowMs) < 1500) return 'now'
   return atMs < nowMs ? `${elapsedText(nowMs - atMs)} ago` : `in ${elapsedText(atMs - nowMs)}`
+}
+
+/** In the zone and the form of the browser. */
+export function dateText(atMs: number): string {
+  return Number.isNaN(new Date(atMs).getTime()) ? '–' : dates.format(atMs)
+}
+
+/** The message of an error, without the code that logs put before it. */
+export function errorText(message: string): string {
+  return message.replace(/^[A-Z][A-Z0-9]+(?:_[A-Z0-9]+)+: /, '')
 }
 
 export function bytesText(bytes: number): string {

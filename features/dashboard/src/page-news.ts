@@ -1,11 +1,12 @@
 // What the open pages show, sent when it changes. The agent is asked only for what some page reads.
 
+import { isDeepStrictEqual } from 'node:util'
 import { conflictsOf, type MachineOwner, type Overview } from '@myelin/assistants'
 import type { Clock, Logger, MetricFamily, Timer } from '@myelin/base'
 import { plainState } from './agent-console.ts'
 import { Feed, type Parts, type Reader } from './feed.ts'
 import { graphOf } from './mesh-graph.ts'
-import { isPagePart } from './page-parts.ts'
+import { isOnCard, isPagePart } from './page-parts.ts'
 import type { PageSources, PageState, PartName } from './page-state.ts'
 import { Views } from './views.ts'
 
@@ -20,6 +21,8 @@ export interface Wanted {
   /** The address of a page in a view, such as `/jobs/job/ID?from=100`. */
   readonly view?: string | undefined
 }
+
+type Covered = Parameters<typeof isOnCard>[1]
 
 const noAssistants = {
   hasAssistants: false,
@@ -63,6 +66,8 @@ export class PageNews implements Disposable {
   /** By their names, and those of pages by their addresses. */
   readonly #feeds = new Map<string, { readonly feed: Feed; readonly opened: DisposableStack }>()
   readonly #readings = new Set<Disposable>()
+  /** The checks that the cards of views cover, as of the last look. */
+  #covered: Covered = []
 
   constructor(parts: PageNewsParts) {
     this.#parts = parts
@@ -134,7 +139,7 @@ export class PageNews implements Disposable {
     if (name === 'assistants') return { feed: this.#openAssistants(opened), opened }
     const looks: Record<typeof name, readonly [everyMs: number, look: () => Promise<Parts>]> = {
       page: [quickPartsMs, () => this.views.page(key)],
-      console: [slowPartsMs, () => consoleParts(sources)],
+      console: [slowPartsMs, () => consoleParts(sources, this.#covered)],
       mesh: [meshMs, async () => ({ mesh: await sources.mesh() })],
       graph: [meshMs, async () => ({ graph: graphOf(await sources.mesh()) })],
       metrics: [
@@ -143,12 +148,22 @@ export class PageNews implements Disposable {
       ],
       sections: [quickPartsMs, async () => ({ sections: (await sources.sections?.()) ?? [] })],
       views: [slowPartsMs, async () => ({ views: await this.views.list() })],
-      viewNeeds: [quickPartsMs, () => this.views.needs()],
+      viewNeeds: [quickPartsMs, () => this.#needs()],
     }
     const [everyMs, look] = looks[name]
     // The page draws a line through the metrics, so it needs the equal ones too.
     const feed = new Feed({ name, clock, logger, everyMs, look, repeated: 'metrics' })
     return { feed: opened.use(feed), opened }
+  }
+
+  async #needs(): Promise<Parts> {
+    const needs = await this.views.needs()
+    const before = this.#covered
+    this.#covered = needs.viewNeeds.flatMap(({ name, checks }) =>
+      checks?.length ? { name, checks } : [],
+    )
+    if (!isDeepStrictEqual(before, this.#covered)) void this.#feeds.get('console')?.feed.refresh()
+    return needs
   }
 
   /** The assistants may open and end while a page is open. */
@@ -178,11 +193,11 @@ export class PageNews implements Disposable {
   }
 }
 
-async function consoleParts({ console }: PageSources): Promise<Parts> {
+async function consoleParts({ console }: PageSources, covered: Covered): Promise<Parts> {
   if (console === undefined) return {}
   const state = await console.look()
   const { health = [], mail, peers } = state
-  const failing = health.filter((line) => line.state !== 'ok').length
+  const failing = health.filter((line) => line.state !== 'ok' && !isOnCard(line, covered)).length
   const troubleCount = failing + (mail?.deadLetterCount ?? 0)
   return { ...plainState(state), checks: health, undelivered: mail, contacts: peers, troubleCount }
 }

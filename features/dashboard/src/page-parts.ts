@@ -1,6 +1,6 @@
 // A page of a view as parts, so that a change to one row sends only that row. Pure, and also part of the page.
 
-import type { ViewBlock, ViewPage } from '@myelin/feature'
+import type { ViewBlock, ViewNeeds, ViewPage } from '@myelin/feature'
 
 type Parts = Readonly<Record<string, unknown>>
 
@@ -45,4 +45,13 @@ export function joinPage(parts: Parts): {
     return key === undefined ? block : { ...block, [key]: (block[key] as string[]).map(take) }
   })
   return { page: head && { ...head, blocks: blocks as unknown as ViewBlock[] }, used }
+}
+
+/** Whether "Needs you" has cards for what a failing check reports, so that the check would count it twice. */
+export function isOnCard(
+  { about, check = '' }: { readonly about: string; readonly check?: string },
+  needs: readonly (Pick<ViewNeeds, 'checks'> & { readonly name: string })[],
+): boolean {
+  if (about === 'mail' && check === 'dead-letters') return true
+  return needs.some(({ name, checks }) => name === about && checks?.includes(check))
 }

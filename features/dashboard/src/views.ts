@@ -1,12 +1,13 @@
 // The views that the agent and its features supply: which are in use, their pages, what they need of the person, and their actions.
 
-import { type Clock, describeError, withDeadline } from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
 import {
   type DashboardView,
   parameterFault,
   type ViewNeeds,
   type ViewRequest,
 } from '@myelin/feature'
+import { parseAgentId } from '@myelin/identity'
 import type { Parts } from './feed.ts'
 import { needsBytesMax } from './limits.ts'
 import { splitPage } from './page-parts.ts'
@@ -64,11 +65,17 @@ export class Views {
       const needs = await this.#patiently(`needs of ${name}`, look).catch((error): ViewNeeds => {
         const card = { key: 'unreadable', kind: 'Unknown', tone: 'warning' } as const
         const says = `${title} cannot be read, so something may wait there`
-        return { cards: [{ ...card, title: says, text: describeError(error) }] }
+        return {
+          cards: [
+            { ...card, title: says, text: error instanceof Error ? error.message : String(error) },
+          ],
+        }
       })
       return { name, title, ...needs }
     })
-    const all = (await Promise.all(asking)).filter((needs) => countOf(needs) > 0)
+    const all = (await Promise.all(asking)).filter(
+      (needs) => countOf(needs) + Object.keys(needs.outcomes ?? {}).length > 0,
+    )
     return {
       viewNeeds: all.map((needs) => ({ ...needs, ...cut(needs, needsBytesMax / all.length) })),
       viewNeedCount: all.reduce((sum, needs) => sum + countOf(needs), 0),
@@ -85,6 +92,9 @@ export class Views {
     if (view?.act === undefined) throw parameterFault(`the view "${name}" has no actions now`)
     try {
       return await view.act(action, given)
+    } catch (error) {
+      if (error instanceof Error) error.message = withNames(error.message, this.#nameOf())
+      throw error
     } finally {
       this.#looks.delete(`needs of ${name}`)
     }
@@ -126,6 +136,14 @@ export class Views {
   #nameOf(): ViewRequest['nameOf'] {
     return this.#sources.names?.() ?? String
   }
+}
+
+/** An id stays in a command, which may need it. */
+function withNames(text: string, nameOf: ViewRequest['nameOf']): string {
+  return text.replace(/(?<!myelin [\w -]*)\b12D3KooW\w+/g, (word) => {
+    const id = parseAgentId(word)
+    return id.ok ? nameOf(id.value) : word
+  })
 }
 
 function countOf({ cards, more = [] }: ViewNeeds): number {

@@ -60,11 +60,12 @@ async function play({ line: check, advice, prepare }: Trouble, isFirst: boolean)
   const line = await step('planted', allShow(watched, check))
   const page = isFirst && chromiumPath !== undefined ? await openPage(scene) : undefined
   await page?.goto(await linkOf(watched))
-  await page
-    ?.getByRole('region', { name: /failing check/ })
-    .getByText(line.mend.replaceAll('"', ''))
-    .first()
-    .waitFor()
+  // Dead letters have cards with buttons in place of advice.
+  const [title, text] =
+    check.check === 'dead-letters'
+      ? [/Undelivered mail/, 'Dead letter']
+      : [/failing check/, line.mend.replaceAll('"', '')]
+  await page?.getByRole('region', { name: title }).getByText(text).first().waitFor()
   assert.match(line.mend, advice, `the tool does not know how to follow: ${line.mend}`)
   const printed = /myelin ([^";,]+)/.exec(line.mend)?.[1]?.split(' ') ?? []
   await step(

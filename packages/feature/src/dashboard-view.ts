@@ -17,13 +17,15 @@ export type Phrase =
       readonly to?: ViewAddress
       readonly isCode?: true
       readonly tone?: Tone
-      /** Adds a button that copies this, such as the whole id of which `text` shows the end. */
-      readonly copy?: string
+      /** Adds a button that copies this, such as the whole id of which `text` shows the end. With `true`, it copies `text`. */
+      readonly copy?: string | true
     }
   | { readonly count: number; readonly to: ViewAddress }
   | { readonly badge: string; readonly tone: Tone }
   /** Unix time, shown as "5 min ago" or "in 2 h". */
   | { readonly atMs: number }
+  /** Unix time, shown as the date and time in the browser's zone. */
+  | { readonly dateMs: number }
   /** Unix time, shown as the duration since then. */
   | { readonly sinceMs: number }
   | { readonly durationMs: number }
@@ -47,8 +49,18 @@ export interface ViewAction {
   readonly field?: string
   /** Adds a field for the name of the person, which the browser remembers. It is passed as `given.by`. */
   readonly namesPerson?: boolean
-  /** The label for a second click, without which nothing happens. */
+  /** The label of a second button, which the first click shows. Nothing happens without a click on that. */
   readonly confirm?: string
+  /** Where the page goes when it is done, as after a deletion of what the page shows. */
+  readonly next?: ViewAddress
+}
+
+/** Actions on the rows of a table that the person selects. */
+export interface ViewBulk {
+  /** What a row is, such as "job". */
+  readonly noun: string
+  /** `{}` in `label` and `confirm` becomes "2 jobs". `given.items` has the items of the rows, with spaces between them. */
+  readonly actions: readonly ViewAction[]
 }
 
 /** Text in a fixed-width font. */
@@ -84,15 +96,22 @@ export interface ViewRow {
   /** A further line over the whole width. */
   readonly note?: Cell | undefined
   readonly actions?: readonly ViewAction[]
+  /** The bulk actions that apply to it, by their names, each with the item that names this row to it. */
+  readonly bulk?: Readonly<Record<string, string>>
 }
 
-export interface ViewSpan extends Omit<ViewRow, 'cells'> {
+export interface ViewSpan extends Omit<ViewRow, 'cells' | 'bulk'> {
   readonly name: Cell
   readonly state: string
   readonly tone: Tone
   readonly startMs: number
   /** Missing while it lasts. */
   readonly endMs?: number | undefined
+  /** How many spans it is nested in. They come before it. */
+  readonly depth?: number
+  /** Adds a link that opens and closes it. The query `open` has the folds of the open spans, one a line. */
+  readonly fold?: string
+  readonly listings?: ViewCard['listings']
 }
 
 export interface ViewLink {
@@ -101,11 +120,13 @@ export interface ViewLink {
   readonly isCurrent?: boolean
 }
 
-/** Sets one key of the query, and keeps `at` and those of the block's other filters. Without `choices`, it is a text field. */
+/** Sets one key of the query, and keeps `at` and those of the filters beside it. Without `choices`, it is a text field. */
 export interface ViewFilter {
   readonly key: string
   readonly label: string
   readonly choices?: readonly string[]
+  /** What is shown for a choice, in place of itself. The empty choice is "All" by default. */
+  readonly labels?: Readonly<Record<string, string>>
 }
 
 /** What has become of cards that have left their list, such as who answered, by their keys. A page that has shown such a card says this in its place. */
@@ -114,15 +135,12 @@ export type ViewOutcomes = Readonly<Record<string, Cell>>
 type Content =
   | ViewListing
   | { readonly kind: 'facts'; readonly facts: readonly ViewFact[] }
-  | {
-      readonly kind: 'cards'
-      readonly cards: readonly ViewCard[]
-      readonly outcomes?: ViewOutcomes
-    }
+  | { readonly kind: 'cards'; readonly cards: readonly ViewCard[] }
   | {
       readonly kind: 'table'
       readonly columns: readonly string[]
       readonly rows: readonly ViewRow[]
+      readonly bulk?: ViewBulk
     }
   | { readonly kind: 'timeline'; readonly spans: readonly ViewSpan[] }
   /** With `isLog`, its end stays in sight while it grows. */
@@ -160,13 +178,18 @@ export interface ViewPage {
   /** One sentence below the title. */
   readonly summary?: Cell | undefined
   readonly actions?: readonly ViewAction[]
+  /** Shown above all blocks. */
+  readonly filters?: readonly ViewFilter[]
   readonly blocks: readonly ViewBlock[]
+  readonly outcomes?: ViewOutcomes
 }
 
 export interface ViewNeeds {
   /** The most urgent first. */
   readonly cards: readonly ViewCard[]
   readonly outcomes?: ViewOutcomes
+  /** The feature's health checks that report the same as the cards, so that nothing counts twice. */
+  readonly checks?: readonly string[]
   /** What the cards leave out. */
   readonly more?: readonly (ViewLink & { readonly count: number })[]
 }

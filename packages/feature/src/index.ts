@@ -49,6 +49,7 @@ export type {
   ViewAction,
   ViewAddress,
   ViewBlock,
+  ViewBulk,
   ViewCard,
   ViewFact,
   ViewFilter,

@@ -1,12 +1,13 @@
 // One block of a view: its title, its filters, its content and its pages.
 
-import type { ViewBlock, ViewFilter, ViewLink } from '@myelin/feature'
+import type { ViewBlock, ViewCard, ViewLink, ViewOutcomes } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useId } from 'preact/hooks'
 import { hrefOf } from '../address.ts'
-import { state } from '../store.ts'
 import { LongText, SuppliedCard } from './card.tsx'
+import { Cards, useCardSlots } from './cards.tsx'
 import { Chart } from './chart.tsx'
+import { Filters } from './filters.tsx'
 import { Listing } from './listing.tsx'
 import { Facts, ViewName, Words } from './phrase.tsx'
 import { Table } from './table.tsx'
@@ -33,12 +34,23 @@ export function Panel({ title, isHalf, isBare, children }: PanelProps): VNode {
   )
 }
 
-export function Block({ block }: { readonly block: ViewBlock }): VNode {
+interface BlockProps {
+  readonly block: ViewBlock
+  readonly outcomes?: ViewOutcomes | undefined
+}
+
+export function Block({ block, outcomes }: BlockProps): VNode {
+  const slots = useCardSlots<ViewCard>(block.kind === 'cards' ? block.cards : [], ({ key }) => key)
+  const cards = slots.length > 0 && (
+    <Cards of={slots} outcomeOf={({ key }) => outcomes?.[key]}>
+      {(card) => <SuppliedCard card={card} />}
+    </Cards>
+  )
   const { title, filters, pages = [], empty = 'There is nothing yet.', note, isHalf } = block
   return (
     <Panel title={title} isHalf={isHalf} isBare={block.kind === 'cards'}>
       {filters && <Filters filters={filters} />}
-      {contentOf(block) || (
+      {(block.kind === 'cards' ? cards : contentOf(block)) || (
         <p class="quiet">
           <Words of={empty} />
         </p>
@@ -53,17 +65,16 @@ export function Block({ block }: { readonly block: ViewBlock }): VNode {
   )
 }
 
-function contentOf(block: ViewBlock): ComponentChildren {
+function contentOf(block: Exclude<ViewBlock, { kind: 'cards' }>): ComponentChildren {
   switch (block.kind) {
     case 'facts':
       return block.facts.length > 0 && <Facts facts={block.facts} />
-    case 'cards':
-      return (
-        block.cards.length > 0 &&
-        block.cards.map((card) => <SuppliedCard key={card.key} card={card} />)
-      )
     case 'table':
-      return block.rows.length > 0 && <Table columns={block.columns} rows={block.rows} />
+      return (
+        block.rows.length > 0 && (
+          <Table columns={block.columns} rows={block.rows} bulk={block.bulk} />
+        )
+      )
     case 'timeline':
       return block.spans.length > 0 && <Timeline spans={block.spans} />
     case 'text':
@@ -101,58 +112,5 @@ export function Links({
         </a>
       ))}
     </nav>
-  )
-}
-
-function Filters({ filters }: { readonly filters: readonly ViewFilter[] }): VNode {
-  const { view, path, query, text } = state.address
-  const apply = (form: HTMLFormElement | null): void => {
-    const chosen = [...new FormData(form ?? undefined)].map(([key, value]) => [
-      key,
-      String(value).trim(),
-    ])
-    for (const key of state.drafts.keys()) if (key.startsWith('filter ')) state.drafts.delete(key)
-    location.hash = hrefOf(view, { path, query: { at: query.at, ...Object.fromEntries(chosen) } })
-  }
-  return (
-    <form
-      class="filters"
-      onSubmit={(event) => {
-        event.preventDefault()
-        apply(event.currentTarget)
-      }}
-    >
-      {filters.map(({ key, label, choices }) => {
-        const draft = `filter ${key} ${text}`
-        const value = state.drafts.get(draft) ?? query[key] ?? ''
-        return (
-          // biome-ignore lint/a11y/noLabelWithoutControl: either branch is the control.
-          <label key={key}>
-            <span class="quiet">{label}</span>
-            {choices === undefined ? (
-              <input
-                type="search"
-                name={key}
-                value={value}
-                onInput={({ currentTarget }) => state.drafts.set(draft, currentTarget.value)}
-              />
-            ) : (
-              <select
-                name={key}
-                value={value}
-                onChange={({ currentTarget }) => apply(currentTarget.form)}
-              >
-                {[...new Set(['', ...choices, value])].map((choice) => (
-                  <option key={choice} value={choice}>
-                    {choice || 'all'}
-                  </option>
-                ))}
-              </select>
-            )}
-          </label>
-        )
-      })}
-      {filters.some(({ choices }) => choices === undefined) && <button type="submit">Find</button>}
-    </form>
   )
 }

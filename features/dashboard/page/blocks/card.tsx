@@ -3,8 +3,9 @@
 import type { Tone, ViewCard } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { ToneIcon } from '../icons.tsx'
 import { Actions } from './controls.tsx'
-import { Listing } from './listing.tsx'
+import { Listings } from './listing.tsx'
 import { Facts, Moment, Words } from './phrase.tsx'
 
 interface CardProps {
@@ -18,10 +19,14 @@ interface CardProps {
 export function Card({ kind, tone, title, atMs, children }: CardProps): VNode {
   const id = useId()
   return (
-    <article class={`card edge-${tone}`} aria-labelledby={id}>
+    <article class="card" aria-labelledby={id}>
       <header>
         <h3 id={id}>
-          <span class={`kind tone-${tone}`}>{kind}</span> {title}
+          <span class={`badge kind tone-${tone}`}>
+            <ToneIcon tone={tone} />
+            {kind}
+          </span>{' '}
+          {title}
         </h3>
         {atMs !== undefined && <Moment atMs={atMs} />}
       </header>
@@ -31,7 +36,7 @@ export function Card({ kind, tone, title, atMs, children }: CardProps): VNode {
 }
 
 export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
-  const { kind, tone, title, atMs, text, facts = [], listings = [], context = [], actions } = card
+  const { kind, tone, title, atMs, text, facts = [], listings, context = [], actions } = card
   return (
     <Card kind={kind} tone={tone} title={<Words of={title} />} atMs={atMs}>
       {text && (
@@ -40,12 +45,7 @@ export function SuppliedCard({ card }: { readonly card: ViewCard }): VNode {
         </pre>
       )}
       {facts.length > 0 && <Facts facts={facts} />}
-      {listings.map((listing) => (
-        <div key={listing.title}>
-          <h4>{listing.title}</h4>
-          <Listing of={listing} label={listing.title} />
-        </div>
-      ))}
+      <Listings of={listings} />
       {context.length > 0 && (
         <div class="context">
           <Facts facts={context} />

@@ -64,7 +64,7 @@ function Slot({ hasLeft, outcome, children }: SlotProps): VNode {
         <p class="outcome">
           <CircleCheck />
           <span>
-            <Words of={outcome ?? own.current ?? 'This no longer waits for you.'} />
+            <Words of={outcome ?? own.current ?? 'This is no longer listed here.'} />
           </span>
         </p>
       )}

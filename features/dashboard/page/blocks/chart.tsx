@@ -107,7 +107,7 @@ function optionsFor(
     [1, 2, 5].map((one) => one * 10 ** power),
   )
   const clock = (ms: number, stepMs: number): string =>
-    new Date(ms).toLocaleTimeString('en-GB', { timeStyle: stepMs < 60_000 ? 'medium' : 'short' })
+    new Date(ms).toLocaleTimeString(undefined, { timeStyle: stepMs < 60_000 ? 'medium' : 'short' })
   return {
     width: figure.clientWidth,
     height,

@@ -2,7 +2,9 @@
 
 import type { ViewAction } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
-import { useContext, useState } from 'preact/hooks'
+import { useContext, useId } from 'preact/hooks'
+import { hrefOf } from '../address.ts'
+import { ButtonLabel } from '../icons.tsx'
 import { act, type Deed, state } from '../store.ts'
 import { ReportOutcome } from './cards.tsx'
 import { personLengthMax, usePerson } from './person.ts'
@@ -15,47 +17,56 @@ interface ButtonProps<Value> {
   readonly about?: string
   readonly confirm?: string | undefined
   readonly kind?: ViewAction['kind']
-  /** The same as the kind `primary`. */
   readonly isPrimary?: boolean
 }
 
-/** The second click of a double click confirms nothing. */
-const doubleClickMs = 400
-
-/** A disabled button would lose the focus, so a busy one only says that it is. */
-export function Button<Value>({
-  deed,
-  label,
-  about,
-  confirm,
-  isPrimary,
-  kind = isPrimary ? 'primary' : 'plain',
-}: ButtonProps<Value>): VNode {
+/**
+ * A disabled button would lose the focus, so a busy one only says that it is. A confirmation floats
+ * above the page, so it moves nothing, and it closes when what it would confirm changes.
+ */
+export function Button<Value>(props: ButtonProps<Value>): VNode {
+  const { deed, label, about, confirm, kind = props.isPrimary ? 'primary' : 'plain' } = props
   const report = useContext(ReportOutcome)
-  const [askedMs, setAskedMs] = useState<number>()
-  const isAsking = askedMs !== undefined
-  const shown = isAsking ? (confirm ?? label) : label
-  const click = ({ timeStamp, detail }: MouseEvent): void => {
-    if (confirm !== undefined && !isAsking) setAskedMs(timeStamp)
-    else if (detail < 2 || timeStamp - (askedMs ?? timeStamp) > doubleClickMs) {
-      setAskedMs(undefined)
-      void act(deed, report)
-    }
-  }
-  return (
-    <button
-      type="button"
-      class={isAsking ? 'destructive' : kind}
-      dir="auto"
-      aria-disabled={state.busy.has(deed.about)}
-      aria-label={about && `${shown}: ${about}`}
-      onClick={click}
+  const id = useId()
+  const meaning = JSON.stringify([deed.about, deed.call, label, confirm])
+  const run = (): void => void act(deed, report)
+  const propsFor = (text: string) =>
+    ({
+      dir: 'auto',
+      'data-deed': meaning,
+      'aria-disabled': state.busy.has(deed.about),
+      'aria-label': about && `${text}: ${about}`,
       // A key that is held would confirm what its first stroke has asked.
-      onKeyDown={(event) => event.repeat && event.key === 'Enter' && event.preventDefault()}
-      onBlur={() => setAskedMs(undefined)}
-    >
-      {shown}
-    </button>
+      onKeyDown: (event: KeyboardEvent) =>
+        event.repeat && event.key === 'Enter' && event.preventDefault(),
+      children: <ButtonLabel text={text} />,
+    }) as const
+  if (confirm === undefined)
+    return <button type="button" class={kind} onClick={run} {...propsFor(label)} />
+  return (
+    <>
+      <button
+        type="button"
+        class={kind}
+        popovertarget={id}
+        popovertargetaction="show"
+        {...propsFor(label)}
+      />
+      <div key={meaning} id={id} class="confirmation" popover="auto">
+        <button
+          type="button"
+          class={kind === 'destructive' ? kind : 'primary'}
+          autofocus
+          popovertarget={id}
+          popovertargetaction="hide"
+          onClick={run}
+          {...propsFor(confirm)}
+        />
+        <button type="button" popovertarget={id} popovertargetaction="hide">
+          Back
+        </button>
+      </div>
+    </>
   )
 }
 
@@ -98,8 +109,8 @@ export function Field<Value>(props: FieldProps<Value>): VNode {
           event.currentTarget.form?.requestSubmit()
         }}
       />
-      <button type="submit" class="primary" aria-disabled={state.busy.has(about)}>
-        {button}
+      <button type="submit" class="primary" data-deed={about} aria-disabled={state.busy.has(about)}>
+        <ButtonLabel text={button} />
       </button>
       {children}
     </form>
@@ -130,6 +141,7 @@ export function Actions({
       given: { ...action.given, ...typed, ...(action.namesPerson && { by: person }) },
     },
     notice: String,
+    next: action.next && hrefOf(view, action.next),
   })
   return (
     <div class="actions">

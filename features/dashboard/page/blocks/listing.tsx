@@ -1,6 +1,6 @@
 // Text in a fixed-width font: code or data that folds, and the difference between two texts.
 
-import type { ViewListing } from '@myelin/feature'
+import type { ViewCard, ViewListing } from '@myelin/feature'
 import { structuredPatch } from 'diff'
 import { ChevronDown, ChevronUp } from 'lucide-preact'
 import type { VNode } from 'preact'
@@ -20,6 +20,19 @@ const changedLinesMax = 2000
 
 export function Listing({ of, label }: Props<ViewListing['kind']>): VNode {
   return of.kind === 'code' ? <Code of={of} label={label} /> : <Diff of={of} label={label} />
+}
+
+export function Listings({ of = [] }: { readonly of: ViewCard['listings'] }): VNode {
+  return (
+    <>
+      {of.map((listing) => (
+        <div key={listing.title} class="titled">
+          <h4>{listing.title}</h4>
+          <Listing of={listing} label={listing.title} />
+        </div>
+      ))}
+    </>
+  )
 }
 
 function Code({ of: { text, isUnfolded = false }, label }: Props<'code'>): VNode {

@@ -1,11 +1,11 @@
 // Texts, links, times and amounts.
 
-import type { Cell, Phrase, ViewFact } from '@myelin/feature'
+import type { Cell, Phrase, Tone, ViewFact } from '@myelin/feature'
 import { createContext, type VNode } from 'preact'
 import { useContext } from 'preact/hooks'
 import { hrefOf } from '../address.ts'
 import { nowMs } from '../store.ts'
-import { bytesText, durationText, elapsedText, momentText, numberText } from '../words.ts'
+import { bytesText, dateText, durationText, elapsedText, momentText, numberText } from '../words.ts'
 import { CopyButton } from './copy-button.tsx'
 
 /** The name of the view to which addresses and actions belong. */
@@ -34,8 +34,10 @@ function OnePhrase({ phrase }: { readonly phrase: Phrase }): VNode {
         {numberText(phrase.count)}
       </a>
     )
-  if ('badge' in phrase) return <span class={`badge tone-${phrase.tone}`}>{phrase.badge}</span>
+  if ('badge' in phrase) return <Badge text={phrase.badge} tone={phrase.tone} />
   if ('atMs' in phrase) return <Moment atMs={phrase.atMs} />
+  if ('dateMs' in phrase)
+    return <time dateTime={new Date(phrase.dateMs).toJSON()}>{dateText(phrase.dateMs)}</time>
   if ('sinceMs' in phrase)
     return <span class="amount">{elapsedText(nowMs() - phrase.sinceMs)}</span>
   if ('durationMs' in phrase) return <span class="amount">{durationText(phrase.durationMs)}</span>
@@ -46,15 +48,19 @@ function OnePhrase({ phrase }: { readonly phrase: Phrase }): VNode {
   return (
     <>
       {to === undefined ? inner : <a href={hrefOf(view, to)}>{inner}</a>}
-      {copy !== undefined && <CopyButton text={copy} about={text} />}
+      {copy !== undefined && <CopyButton text={copy === true ? text : copy} about={text} />}
     </>
   )
+}
+
+export function Badge({ text, tone }: { readonly text: string; readonly tone: Tone }): VNode {
+  return <span class={`badge sentence tone-${tone}`}>{text}</span>
 }
 
 export function Moment({ atMs }: { readonly atMs: number }): VNode {
   const date = new Date(atMs)
   return (
-    <time dateTime={date.toJSON()} title={date.toLocaleString()}>
+    <time dateTime={date.toJSON()} title={dateText(atMs)}>
       {momentText(atMs, nowMs())}
     </time>
   )

@@ -1,11 +1,14 @@
 // Spans of time, each as a bar on one scale.
 
 import type { ViewSpan } from '@myelin/feature'
+import { ChevronDown, ChevronRight } from 'lucide-preact'
 import type { VNode } from 'preact'
-import { nowMs } from '../store.ts'
-import { durationText, elapsedText } from '../words.ts'
+import { hrefOf } from '../address.ts'
+import { nowMs, state } from '../store.ts'
+import { dateText, durationText, elapsedText } from '../words.ts'
 import { Actions } from './controls.tsx'
-import { Words } from './phrase.tsx'
+import { Listings } from './listing.tsx'
+import { Badge, Words } from './phrase.tsx'
 
 export function Timeline({ spans }: { readonly spans: readonly ViewSpan[] }): VNode {
   const now = nowMs()
@@ -15,17 +18,17 @@ export function Timeline({ spans }: { readonly spans: readonly ViewSpan[] }): VN
   return (
     <div class="timeline">
       <p class="scale quiet">
-        <span>{new Date(fromMs).toLocaleString()}</span>
+        <span>{dateText(fromMs)}</span>
         <span>+ {durationText(toMs - fromMs)}</span>
       </p>
       <ol>
-        {spans.map(({ key, name, state, tone, startMs, endMs, note, actions }) => (
-          <li key={key}>
+        {spans.map(({ key, name, tone, startMs, endMs, note, actions, fold, ...span }) => (
+          <li key={key} style={{ '--depth': span.depth ?? 0 }}>
             <span class="name">
-              <Words of={name} />
+              {fold === undefined ? <Words of={name} /> : <Fold name={name} fold={fold} />}
             </span>
-            <span class={`badge tone-${tone}`}>{state}</span>
-            <span class="track" title={`Began at ${new Date(startMs).toLocaleString()}`}>
+            <Badge text={span.state} tone={tone} />
+            <span class="track" title={`Began at ${dateText(startMs)}`}>
               <span
                 class={`bar tone-${tone}${endMs === undefined ? ' is-open' : ''}`}
                 style={{
@@ -43,9 +46,24 @@ export function Timeline({ spans }: { readonly spans: readonly ViewSpan[] }): VN
                 <Words of={note} />
               </p>
             )}
+            <Listings of={span.listings} />
           </li>
         ))}
       </ol>
     </div>
+  )
+}
+
+/** The address says what is open, so the agent sends only that, and a link shows the same. */
+function Fold({ name, fold }: Pick<ViewSpan, 'name'> & { readonly fold: string }): VNode {
+  const { view, path, query } = state.address
+  const folds = query.open?.split('\n') ?? []
+  const isOpen = folds.includes(fold)
+  const open = (isOpen ? folds.filter((one) => one !== fold) : [...folds, fold]).join('\n')
+  return (
+    <a class="fold" href={hrefOf(view, { path, query: { ...query, open } })} aria-expanded={isOpen}>
+      {isOpen ? <ChevronDown /> : <ChevronRight />}
+      <Words of={name} />
+    </a>
   )
 }

@@ -1,11 +1,13 @@
 // The agent's health report: its troubles with their advice, what each part says when it is well, and its activity.
 
+import { isOnCard } from '@myelin/dashboard/page-parts'
 import type { VNode } from 'preact'
 import { hrefOf } from '../address.ts'
+import type { News } from '../agent.ts'
 import { Block, Panel } from '../blocks/block.tsx'
 import { Card } from '../blocks/card.tsx'
 import { state } from '../store.ts'
-import { counted } from '../words.ts'
+import { counted, errorText } from '../words.ts'
 import { DeadLetters, Outbox } from './mail.tsx'
 
 const metrics = {
@@ -15,6 +17,7 @@ const metrics = {
   myelin_mails: ['Stored mail', 'messages'],
   myelin_security_events: ['Security events', 'events a second'],
 } as const
+const cardAdvice = 'use the buttons on their cards below'
 
 export function Health(): VNode {
   const { checks = [], hasAssistants } = state.news
@@ -39,7 +42,9 @@ export function Health(): VNode {
         </p>
       </header>
       <div class="blocks">
-        <Troubles />
+        <Troubles
+          of={checks.map((line) => (isOnCard(line, []) ? { ...line, mend: cardAdvice } : line))}
+        />
         <Outbox />
         <DeadLetters />
         {facts.length > 0 && (
@@ -54,8 +59,8 @@ export function Health(): VNode {
 }
 
 /** The worst first. */
-export function Troubles(): VNode | null {
-  const { checks = [], views = [] } = state.news
+export function Troubles({ of: checks = [] }: { readonly of: News['checks'] }): VNode | null {
+  const { views = [] } = state.news
   const troubles = ['fault', 'warning'].flatMap((worst) =>
     checks.filter((line) => line.state === worst),
   )
@@ -74,11 +79,11 @@ export function Troubles(): VNode | null {
             title={view ? <a href={hrefOf(about)}>{view.title}</a> : about}
           >
             <p>
-              <bdi>{says}</bdi>
+              <bdi class="sentence">{errorText(says)}</bdi>
             </p>
             {mend && (
               <p class="advice">
-                <span class="quiet">To mend it:</span> {withCommands(mend)}
+                <span class="quiet">To fix it:</span> {withCommands(mend)}
               </p>
             )}
           </Card>

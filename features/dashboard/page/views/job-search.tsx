@@ -26,7 +26,7 @@ export function JobSearch(): VNode {
           type="search"
           dir="auto"
           aria-label="Find a job by its key, a label or its id"
-          placeholder="Find a job by key, label or id"
+          placeholder="Find a job by title, key, label or id"
           value={state.drafts.get(draft) ?? ''}
           onInput={({ currentTarget }) => state.drafts.set(draft, currentTarget.value)}
         />

@@ -1,11 +1,13 @@
 // The first view: all that waits for the person, each with its action.
 
 import type { NamedParts } from '@myelin/dashboard'
+import { isOnCard } from '@myelin/dashboard/page-parts'
 import type { VNode } from 'preact'
 import { hrefOf } from '../address.ts'
 import { Questions } from '../assistants/questions.tsx'
 import { Panel } from '../blocks/block.tsx'
 import { SuppliedCard } from '../blocks/card.tsx'
+import { Cards, useCardSlots } from '../blocks/cards.tsx'
 import { ViewName } from '../blocks/phrase.tsx'
 import { NoticeOffer } from '../notices.tsx'
 import { needCount, state } from '../store.ts'
@@ -18,6 +20,9 @@ export function NeedsYou(): VNode {
   const { news, connection } = state
   const { needs, checks, viewNeeds } = news
   const count = needCount()
+  const views = useCardSlots(viewNeeds ?? [], ({ name }) => name).map(({ item, leftMs }) =>
+    leftMs === undefined ? item : { ...item, cards: [], more: [] },
+  )
   const isWhole = needs !== undefined && checks !== undefined && viewNeeds !== undefined
   const isFailing = Object.entries(news).some(([name, says]) => name.startsWith('fault:') && says)
   const isCalm = count === 0 && isWhole && !isFailing && connection === 'open'
@@ -39,10 +44,10 @@ export function NeedsYou(): VNode {
       </header>
       <div class="blocks narrow">
         <Questions title="Coding agents" />
-        {viewNeeds?.map((one) => (
+        {views.map((one) => (
           <ViewNeeds key={one.name} needs={one} />
         ))}
-        <Troubles />
+        <Troubles of={checks?.filter((line) => !isOnCard(line, viewNeeds ?? []))} />
         <DeadLetters />
         <NoticeOffer />
       </div>
@@ -50,14 +55,16 @@ export function NeedsYou(): VNode {
   )
 }
 
-function ViewNeeds({ needs }: { readonly needs: NamedParts['viewNeeds'][number] }): VNode {
-  const { name, title, cards, more = [] } = needs
+function ViewNeeds({ needs }: { readonly needs: NamedParts['viewNeeds'][number] }): VNode | null {
+  const { name, title, cards, outcomes, more = [] } = needs
+  const slots = useCardSlots(cards, ({ key }) => key)
+  if (slots.length + more.length === 0) return null
   return (
     <ViewName.Provider value={name}>
       <Panel title={title} isBare>
-        {cards.map((card) => (
-          <SuppliedCard key={card.key} card={card} />
-        ))}
+        <Cards of={slots} outcomeOf={({ key }) => outcomes?.[key]}>
+          {(card) => <SuppliedCard card={card} />}
+        </Cards>
         {more.map(({ count, label, to }) => (
           <p key={label} class="below">
             <a href={hrefOf(name, to)}>

@@ -2,7 +2,9 @@
 
 import type { VNode } from 'preact'
 import { Block, Links } from '../blocks/block.tsx'
+import { useCardSlots } from '../blocks/cards.tsx'
 import { Actions } from '../blocks/controls.tsx'
+import { Filters } from '../blocks/filters.tsx'
 import { ViewName, Words } from '../blocks/phrase.tsx'
 import { state } from '../store.ts'
 
@@ -14,6 +16,10 @@ export function SuppliedView(): VNode {
   const isFailing = Boolean(news['fault:page']) || connection === 'lost'
   // What was read for another filter must not pass for the answer to this one.
   const shown = isPageOld && isFailing ? undefined : page
+  // A block of cards stays while the last of them says what has become of it.
+  const blocks = useCardSlots(shown?.blocks ?? [], ({ id }) => id).flatMap(({ item, leftMs }) =>
+    leftMs === undefined ? item : item.kind === 'cards' ? { ...item, cards: [] } : [],
+  )
   const absent =
     page === null ? 'There is no such page, or there is none any more.' : isFailing ? '' : 'Loading'
   return (
@@ -29,8 +35,9 @@ export function SuppliedView(): VNode {
         </p>
       </header>
       <div class="blocks" aria-busy={isPageOld}>
-        {shown?.blocks.map((block) => (
-          <Block key={block.id} block={block} />
+        {shown?.filters && <Filters filters={shown.filters} />}
+        {blocks.map((block) => (
+          <Block key={block.id} block={block} outcomes={shown?.outcomes} />
         ))}
       </div>
     </ViewName.Provider>
