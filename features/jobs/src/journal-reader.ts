@@ -171,7 +171,7 @@ export function openWaits(
 }
 
 /** The index of a message that the worker has yet to take for this wait. */
-function pendingAnswer({ index, inbox }: ReadJournal, name: string): number | undefined {
+export function pendingAnswer({ index, inbox }: ReadJournal, name: string): number | undefined {
   const { ask, aside, outcome } = index.calls.get(name) ?? {}
   if (ask === undefined || outcome !== undefined) return undefined
   for (const at of inbox.candidates({ ...ask, name })) {

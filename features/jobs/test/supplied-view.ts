@@ -11,7 +11,7 @@ export async function viewOf(agent: NodeAgent) {
   return {
     view,
     page,
-    needs: () => view.needs({}),
+    needs: () => view.needs({ nameOf: () => 'ann' }),
     block: async (id: string, path: string[] = [], query = {}) =>
       (await page(path, query)).blocks.find((one: Loose) => one.id === id),
   }

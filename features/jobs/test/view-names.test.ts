@@ -21,14 +21,16 @@ test('a search lists the jobs with all its words, and their keys lead to them', 
   const { jobs, block, page } = await openView(t)
   const labels = { shop: 'north' }
   const order = await jobs.submit('q', 0, { idempotencyKey: 'order-4711', labels })
-  await jobs.submit('q', 0, { idempotencyKey: 'order-47110' })
+  const longer = await jobs.submit('q', 0, { idempotencyKey: 'order-47110' })
   const plain = await jobs.submit('other')
   const found = async (query: object) =>
     (await block('jobs', [], query)).rows.map(({ key }: Loose) => key)
   for (const id of ['4711', ' North order ', order.id, `…${order.id.slice(-8)}`])
     assert.deepEqual(await found({ id }), [order.id], id)
+  for (const query of [{ id: '471' }, { id: '4711', match: 'parts' }])
+    assert.deepEqual(await found(query), [longer.id, order.id])
   assert.deepEqual(await found({ id: plain.id.slice(-8) }), [plain.id])
-  for (const query of [{ id: '471' }, { id: '%' }, { id: '4711', state: 'dead' }])
+  for (const query of [{ id: '4712' }, { id: '%' }, { id: '4711', state: 'dead' }])
     assert.equal((await block('jobs', [], query)).empty, 'No job fits.')
   assert.deepEqual(await found({ id: '4711', queue: 'other' }), [])
   assert.match((await block('jobs', [], { id: 'x'.repeat(5000) })).empty, /search/)
@@ -90,11 +92,11 @@ test('a choice stays text, and the timeline names the person', async (t) => {
     await view.act('answer', { ...actions[at].given, by })
     assert.equal(await job.result(), choices[at])
     const [{ note }] = (await block('timeline', ['job', job.id])).spans
-    assert.equal(note.join(''), `Asks: Which? · ${at ? '' : 'Zoë at '}ann has sent: ${choices[at]}`)
+    assert.equal(note.join(''), `${at ? '' : 'Zoë at '}ann has sent: ${choices[at]} · Asks: Which?`)
   }
 })
 
-test('the timeline has the results of steps, and a link to a long one', async (t) => {
+test('the timeline has the results of steps, and a long one opens in place', async (t) => {
   const { jobs, block } = await openView(t)
   const long = 'a&b #1?'
   jobs.work('q', async ({ step }) => {
@@ -105,11 +107,14 @@ test('the timeline has the results of steps, and a link to a long one', async (t
   const job = await jobs.submit('q')
   await job.result()
   const [short, none, cut] = (await block('timeline', ['job', job.id])).spans
-  assert.deepEqual([short.note, none.note], [['Result: ', '{ euros: 240 }'], undefined])
-  assert.match(cut.note[1], /^x{240}… \(11,760 more/)
-  const { path, query } = cut.note.at(-1).to
-  assert.match((await block('step-result', path, query)).text, /^x{10000}… \(2,000 more/)
-  assert.equal(await block('step-result', path.with(-1, 'absent')), undefined)
+  assert.deepEqual(
+    [short.note, none.note],
+    [['Result: ', { text: '{ euros: 240 }', isCode: true, copy: true }], undefined],
+  )
+  assert.match(cut.note[1].text, /^x{240}… \(11,760 more/)
+  assert.deepEqual([short.fold, cut.listings], [undefined, undefined])
+  const [, , open] = (await block('timeline', ['job', job.id], { open: cut.fold })).spans
+  assert.match(open.listings[0].text, /^x{10000}… \(2,000 more/)
 })
 
 test('a hostile key or label is found, and is only ever text', async (t) => {

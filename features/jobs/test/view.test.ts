@@ -32,7 +32,7 @@ test('an action that comes too late says so, and changes nothing', slow, async (
   await assert.rejects(view.act('retry', retry.given), /has changed meanwhile/)
   await assert.rejects(view.act('delete', retry.given), /has changed meanwhile/)
   await assert.rejects(view.act('pause', { queue: 'q', at: 'redis://127.0.0.1:1' }), /no jobs at/)
-  assert.equal(await page(['job', 'f'.repeat(32)]), undefined)
+  assert.match((await page(['job', 'f'.repeat(32)])).summary, /no such job/)
 })
 
 test(
@@ -64,7 +64,9 @@ test(
 
     const own = await client.agent.jobs.submit('order', 'my own')
     await reaches(own, 'dead')
-    assert.equal(await client.page(['job', order.id]), undefined)
+    const hidden = await client.page(['job', order.id])
+    assert.deepEqual(hidden.blocks, [])
+    assert.match(hidden.summary, /no such job/)
     assert.equal((await client.block('Input', ['job', own.id])).text, 'my own')
     const { cards, more } = await client.needs()
     assert.deepEqual([cards.map(({ key }: Loose) => key), more], [[own.id], []])

@@ -28,7 +28,7 @@ async function fits(page: Page, name: string): Promise<void> {
   }
 }
 
-test('hostile names are plain text, and a long result has a link', inChromium, async (t) => {
+test('hostile names are plain text, and a long result opens in place', inChromium, async (t) => {
   const machine = await openMachine(t, { logger: silentLogger })
   const { jobs } = machine.agent
   const choices = ['Refund in full', 'Refund half, and send a voucher for the rest', 'Decline']
@@ -57,11 +57,8 @@ test('hostile names are plain text, and a long result has a link', inChromium, a
   assert.equal(await page.locator('main img, main b').count(), 0)
   await fits(page, 'names')
   await page.getByRole('link', { name: 'order-4711' }).click()
-  await page.getByRole('link', { name: 'Show the whole result' }).click()
-  await page
-    .getByRole('region', { name: 'Result of "ask the model"' })
-    .getByText('The end.')
-    .waitFor()
+  await page.getByRole('link', { name: 'ask the model' }).click()
+  await page.getByRole('figure', { name: 'Result' }).getByText('The end.').waitFor()
   await fits(page, 'long-result')
 })
 

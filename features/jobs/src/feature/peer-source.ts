@@ -49,6 +49,11 @@ export class PeerSource implements JobSource {
   #isDraining = false
   #isClosed = false
 
+  /** Undefined for a peer that has not turned out to keep jobs. */
+  get keeper(): AgentId | undefined {
+    return this.#wasKeeper ? this.#parts.keeper : undefined
+  }
+
   constructor(parts: PeerSourceParts) {
     this.#parts = parts
     this.#wasKeeper = parts.search === undefined

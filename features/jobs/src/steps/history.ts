@@ -130,7 +130,7 @@ function kindOf({ outcome, ask, isChild, failures, start }: CallRecord): History
   return ask ? 'wait' : isChild ? 'child' : (failures ?? start) ? 'step' : 'sleep'
 }
 
-function signedPart(
+export function signedPart(
   { index, inbox, decode }: ReadJournal,
   at: number,
 ): Pick<HistoryEntry, 'from' | 'by' | 'value' | 'error'> {

@@ -6,50 +6,111 @@ import { Job } from '../../job.ts'
 import type { Jobs } from '../agent-jobs.ts'
 import { answerWait } from '../asking-rows.ts'
 import { changeAll } from '../change-all.ts'
-import { clipped, jobTitle } from './phrases.ts'
-import type { Place } from './places.ts'
+import { isRetriedAlone } from './job-needs.ts'
+import type { Location } from './locations.ts'
+import { clipped, jobCount, jobItem, jobTitle } from './phrases.ts'
 
 type Given = Readonly<Record<string, string>>
 
 const echoLengthMax = 80
+/** The action on each job of a bulk action, and what that has done. */
+const bulkSteps: ReadonlyMap<string, readonly [step: string, done: string]> = new Map([
+  ['retry-jobs', ['retry', 'Retried']],
+  ['cancel-jobs', ['cancel', 'Cancelled']],
+  ['delete-jobs', ['delete', 'Deleted']],
+])
+const childRemark = 'A child of a workflow stays dead until its parent is retried.'
 
 export async function actOnJobs(
   jobs: Jobs,
-  place: Place,
+  location: Location,
   name: string,
   given: Given,
 ): Promise<string> {
   try {
-    const { queue, id = '' } = given
+    const { queue, items, id = '' } = given
+    if (items !== undefined) return await actOnItems(location, name, items.split(' '))
     return await (queue === undefined
-      ? actOnJob(place, name, id, given)
-      : actOnQueue(jobs, place, name, queue))
+      ? actOnJob(location, name, id, given)
+      : actOnQueue(jobs, location, name, { ...given, queue }))
   } catch (error) {
     if (!hasCode(error, 'JOB_UNREACHABLE') || /may have been/.test(error.message)) throw error
     throw jobError('JOB_UNREACHABLE', `${error.message}; it may have happened all the same`, error)
   }
 }
 
-async function actOnQueue(jobs: Jobs, { at }: Place, name: string, queue: string): Promise<string> {
+async function actOnQueue(
+  jobs: Jobs,
+  location: Location,
+  name: string,
+  { queue, count }: Given & { readonly queue: string },
+): Promise<string> {
+  const { at } = location
   if (name === 'pause' || name === 'resume') {
     await jobs[name](queue, { at })
     return name === 'pause'
       ? `The queue ${queue} is paused. Running jobs finish.`
       : `The queue ${queue} goes on.`
   }
-  if (name === 'retry-dead') {
-    const count = await changeAll(jobs, 'retry', { queue, at })
-    return `Jobs of ${queue} that were retried: ${count}. A child of a workflow stays dead until its parent is retried.`
-  }
+  if (name !== 'retry-dead' && name !== 'delete-dead') throw unknownAction(name)
+  const { dead = 0 } = (await location.queues()).find((one) => one.queue === queue) ?? {}
+  if (count !== String(dead))
+    throw jobError(
+      'JOB_CONFLICT',
+      `the queue ${queue} has ${jobCount(dead, 'dead ')} now, so nothing was done`,
+    )
   if (name === 'delete-dead')
-    return `Jobs of ${queue} that were deleted: ${await jobs.delete({ queue, state: 'dead', at })}.`
-  throw unknownAction(name)
+    return `Deleted ${jobCount(await jobs.delete({ queue, state: 'dead', at }))}.`
+  const retried = await changeAll(jobs, 'retry', { queue, at })
+  return `Retried ${jobCount(retried)}.${retried < dead ? ` ${childRemark}` : ''}`
 }
 
-async function actOnJob(place: Place, name: string, id: string, given: Given): Promise<string> {
-  const status = await place.status(id)
+/** It leaves out a job that has ended or begun again since the person saw it. */
+async function actOnItems(
+  location: Location,
+  name: string,
+  items: readonly string[],
+): Promise<string> {
+  const [step, done] = bulkSteps.get(name) ?? []
+  if (step === undefined) throw unknownAction(name)
+  const changing = items.map(async (item): Promise<'done' | 'changed' | 'child'> => {
+    const [id = '', ended = ''] = item.split(':')
+    const job = await location.find(id)
+    if (job === undefined || jobItem(job) !== item) return 'changed'
+    if (step === 'retry' && !(await isRetriedAlone(location, job))) return 'child'
+    try {
+      await actOnJob(location, step, id, { ended })
+      return 'done'
+    } catch (error) {
+      if (hasCode(error, 'JOB_CONFLICT') || hasCode(error, 'JOB_UNKNOWN')) return 'changed'
+      throw error
+    }
+  })
+  const ends = await Promise.allSettled(changing)
+  const counts = Object.groupBy(ends, (end) => (end.status === 'rejected' ? 'failed' : end.value))
+  const failure = ends.find((end) => end.status === 'rejected')?.reason
+  if (counts.done === undefined && failure !== undefined) throw failure
+  const says = [
+    `${done} ${jobCount(counts.done?.length ?? 0)}.`,
+    counts.changed && `Left out ${jobCount(counts.changed.length)} that had changed meanwhile.`,
+    counts.child && childRemark,
+    counts.failed && `It has failed for ${jobCount(counts.failed.length)}: ${failure.message}`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+  if (counts.done === undefined) throw jobError('JOB_CONFLICT', says)
+  return says
+}
+
+async function actOnJob(
+  location: Location,
+  name: string,
+  id: string,
+  given: Given,
+): Promise<string> {
+  const status = await location.status(id)
   const { state, queue, startedMs, endedMs, sleep } = status
-  const job = new Job({ ...(await place.partsOf(id)), queue })
+  const job = new Job({ ...(await location.partsOf(id)), queue })
   const subject = jobTitle(status)
   const conflict = (says: string): JobError =>
     jobError('JOB_CONFLICT', `the job ${subject} ${says}`)

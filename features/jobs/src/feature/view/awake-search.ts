@@ -2,7 +2,7 @@
 // have woken for something else. Only the journal of a job tells that, so a look reads a few of them in turn.
 
 import { isEnd, type JobStatus } from '../../backend.ts'
-import type { Place, ShownQueue } from './places.ts'
+import type { Location, ShownQueue } from './locations.ts'
 
 interface Candidate {
   job: JobStatus
@@ -11,7 +11,7 @@ interface Candidate {
 }
 
 export interface AwakeParts {
-  readonly place: Place
+  readonly location: Location
   nowMs(): number
   /** Undefined while it cannot tell. */
   hasQuestion(job: JobStatus): Promise<boolean | undefined>
@@ -46,9 +46,9 @@ export class AwakeSearch {
   }
 
   async look(queues: readonly ShownQueue[]): Promise<void> {
-    const { place, nowMs } = this.#parts
+    const { location, nowMs } = this.#parts
     const isBusy = queues.some(({ running }) => running > 0)
-    const running = isBusy ? await place.list({ state: 'running', limit: runningMax }) : []
+    const running = isBusy ? await location.list({ state: 'running', limit: runningMax }) : []
     const ids = new Set(running.map(({ id }) => id))
     for (const [id, { isAsking }] of this.#candidates)
       if (!isAsking && !ids.has(id)) this.forget(id)
@@ -62,10 +62,10 @@ export class AwakeSearch {
   }
 
   async #check(candidate: Candidate): Promise<void> {
-    const { place, nowMs, hasQuestion } = this.#parts
+    const { location, nowMs, hasQuestion } = this.#parts
     const { id } = candidate.job
     candidate.checkedMs = nowMs()
-    const job = await place.find(id)
+    const job = await location.find(id)
     if (job === undefined || isEnd(job.state)) return this.forget(id)
     Object.assign(candidate, { job, isAsking: (await hasQuestion(job)) ?? candidate.isAsking })
   }

@@ -1,22 +1,25 @@
 // The jobs that need a person: those that wait for an answer, and dead ones.
 
-import type { ViewCard, ViewFact, ViewNeeds } from '@myelin/feature'
+import type { ViewAction, ViewCard, ViewFact, ViewNeeds, ViewRequest } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
 import type { JobStatus } from '../../backend.ts'
 import type { HistoryEntry } from '../../steps/history.ts'
 import type { Journal } from './job-watch.ts'
+import type { Location, ShownQueue } from './locations.ts'
+import { waitKey } from './outcomes.ts'
 import {
-  clipped,
   deleting,
+  errorWords,
   isCodeQuestion,
   jobAction,
   jobAddress,
   jobLink,
   jobTitle,
-  reasonLengthMax,
   retrying,
+  waitsForCode,
+  waitTitle,
   wholeValue,
 } from './phrases.ts'
-import type { Place, ShownQueue } from './places.ts'
 import { beingRead, type Reading } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
 
@@ -32,47 +35,58 @@ const codeEffects: Readonly<Record<string, string>> = {
   fail: 'ends the job as dead',
 }
 
-export async function needsAt(store: StoreWatch): Promise<ViewNeeds> {
-  const { place } = store
-  const queues = await place.queues()
+const approving = /^(?:accept|allow|approve|confirm|continue|ok|yes)$/i
+const refusing = /^(?:abort|cancel|decline|deny|fail|no|refuse|reject)$/i
+
+type NameOf = ViewRequest['nameOf']
+
+export async function needsAt(store: StoreWatch, nameOf: NameOf): Promise<ViewNeeds> {
+  const { location } = store
+  const queues = await location.queues()
   if (queues.some(({ dead }) => dead === undefined))
     return {
       cards: [
         unknownCard(
-          place,
+          location,
           'has too many jobs to tell which of them are dead or wait for an answer',
         ),
       ],
     }
   const [dead, { found, unmet }] = await Promise.all([
-    deadJobs(place, queues),
+    deadJobs(location, queues),
     store.asking(queues),
   ])
-  const cards = [...(await askingCards(store, found.slice(0, askingMax))), ...dead.cards]
+  const asking = await askingCards(store, found.slice(0, askingMax), nameOf)
+  const cards = [...asking, ...dead.cards]
   if (unmet > 0)
     cards.push(
       unknownCard(
-        place,
+        location,
         `has about ${unmet.toLocaleString('en')} delayed jobs that are still being searched for questions`,
       ),
     )
-  const query = { at: place.name }
+  const query = { at: location.name }
   const more = [
     {
       count: found.length - askingMax,
-      label: `more wait for an answer at ${place.name}`,
+      label: `more wait for an answer at ${location.name}`,
       to: { path: ['asking'], query },
     },
     {
       count: dead.more,
-      label: `more are dead at ${place.name}`,
+      label: `more are dead at ${location.name}`,
       to: { query: { ...query, state: 'dead' } },
     },
   ]
-  return { cards, more: more.filter(({ count }) => count > 0) }
+  return {
+    cards,
+    more: more.filter(({ count }) => count > 0),
+    outcomes: await store.leftCards.outcomes(store, cards, nameOf),
+    checks: found.some(waitsForCode) ? ['code'] : [],
+  }
 }
 
-export function unknownCard({ name }: Place, says: string, text?: string): ViewCard {
+export function unknownCard({ name }: Location, says: string, text?: string): ViewCard {
   return {
     key: `unknown ${name} ${says.slice(0, 9)}`,
     kind: 'Unknown',
@@ -85,6 +99,7 @@ export function unknownCard({ name }: Place, says: string, text?: string): ViewC
 export async function askingCards(
   store: StoreWatch,
   jobs: readonly JobStatus[],
+  nameOf: NameOf,
 ): Promise<readonly ViewCard[]> {
   const cards = (await store.confirm(jobs)).map(async (job): Promise<readonly ViewCard[]> => {
     const watch = await store.job(job)
@@ -99,11 +114,12 @@ export async function askingCards(
     const more: ViewFact[] =
       known === '' ? [] : [['Input of the job', { text: known, tone: 'quiet' }]]
     // A job that runs may listen for a message such as "stop", which nobody has to send.
-    const isNeeded = ({ question }: Wait): boolean =>
-      job.sleep !== undefined || question !== undefined
-    return waitCards(store.place, job, journal, {
+    const isNeeded = ({ question, refusal }: Wait): boolean =>
+      refusal === undefined && (job.sleep !== undefined || question !== undefined)
+    return waitCards(store.location, job, journal, {
       more,
       isNeeded,
+      nameOf,
       waitsMax: waitsOfJobMax,
       bytesMax: questionBytesMax,
     })
@@ -111,27 +127,32 @@ export async function askingCards(
   return (await Promise.all(cards)).flat()
 }
 
-type Wait = Partial<HistoryEntry> & { readonly name: string }
+type Wait = Partial<HistoryEntry> & {
+  readonly name: string
+  /** Why this agent cannot answer it. */
+  readonly refusal?: string | undefined
+}
 
 interface CardTerms {
   readonly more?: readonly ViewFact[]
   readonly waitsMax: number
   /** Of all questions of the job together. */
   readonly bytesMax: number
+  readonly nameOf: NameOf
   isNeeded?(wait: Wait): boolean
 }
 
 /** A card for each open wait. A journal that was read before the job's last change offers no answer. */
 export function waitCards(
-  place: Place,
+  location: Location,
   job: JobStatus,
   journal: Reading<Journal>,
   terms: CardTerms,
 ): readonly ViewCard[] {
   const { more = [], waitsMax, isNeeded = () => true } = terms
   const hint = (text: string): ViewCard => ({
-    ...headOf(place, job),
-    key: job.id,
+    ...headOf(location, job),
+    key: `${job.id} waits`,
     kind: 'Wait',
     tone: 'active',
     text,
@@ -140,13 +161,20 @@ export function waitCards(
     return job.sleep?.messages.length
       ? [{ ...hint(journal.says ?? beingRead.says), context: more }]
       : []
-  const waits = [
-    ...journal.value.waits,
-    ...journal.value.unnamed.map((name): Wait => ({ name })),
-  ].filter(isNeeded)
+  const { waits: named, unnamed, senders } = journal.value
+  const refusalOf = ({ name, dueMs = Infinity }: Wait): string | undefined => {
+    if (dueMs <= location.nowMs())
+      return 'It has timed out. The job goes on when a worker takes it.'
+    const agents = senders.get(name) as readonly AgentId[] | undefined
+    if (agents === undefined || agents.includes(location.signer)) return undefined
+    return `Only ${agents.map((agent) => terms.nameOf(agent)).join(' or ')} may answer.`
+  }
+  const waits = [...named, ...unnamed.map((name): Wait => ({ name }))]
+    .map((wait) => ({ ...wait, refusal: refusalOf(wait) }))
+    .filter(isNeeded)
   let { bytesMax } = terms
   const cards = waits.slice(0, waitsMax).map((wait, at) => {
-    const card = waitCard(place, job, wait, at === 0 ? more : [])
+    const card = waitCard(location, job, wait, at === 0 ? more : [])
     const bytes = Buffer.byteLength(JSON.stringify([card.text, card.facts]))
     if (bytes > bytesMax && wait.question !== undefined) {
       const text = `Its question is too long to be shown here. Open the job, or run: myelin job show ${job.id}`
@@ -161,48 +189,60 @@ export function waitCards(
     : [...cards, hint(`Further waits of this job, which appear when these are answered: ${left}`)]
 }
 
-function waitCard(place: Place, job: JobStatus, wait: Wait, more: readonly ViewFact[]): ViewCard {
+function waitCard(
+  location: Location,
+  job: JobStatus,
+  wait: Wait,
+  more: readonly ViewFact[],
+): ViewCard {
   const { id, error } = job
-  const { name, question, digest, choices, startedMs = job.startedMs, dueMs } = wait
+  const { name, question, digest, choices, startedMs = job.startedMs, dueMs, refusal } = wait
   const about = `${jobTitle(job)}, ${name}`
   // A wait without a digest is named by the run that has begun it.
   const given = {
-    at: place.name,
+    at: location.name,
     id,
     wait: name,
     ...(digest === undefined ? { started: String(job.startedMs) } : { digest }),
   }
   const answer = { name: 'answer', about, given, namesPerson: digest !== undefined }
+  const actions = choices?.map(
+    (choice): ViewAction => ({
+      ...answer,
+      label: choice,
+      kind: approving.test(choice) ? 'primary' : refusing.test(choice) ? 'destructive' : 'plain',
+      given: { ...given, choice },
+    }),
+  ) ?? [{ ...answer, label: 'Send', field: `Answer to ${about}` }]
   const context = [...more]
-  if (dueMs !== undefined) context.push(['The wait ends', { atMs: dueMs }])
+  if (refusal !== undefined)
+    context.push(['No answer from here', { text: refusal, tone: 'warning' }])
+  else if (dueMs !== undefined) context.push(['The wait ends', { atMs: dueMs }])
   if (isCodeQuestion(name))
     context.unshift(
       ...(choices ?? []).map((choice): ViewFact => [choice, codeEffects[choice] ?? '']),
       ['No answer', 'the job goes on when a worker with fitting code takes it'],
     )
   else if (error !== undefined)
-    context.push([
-      'Remark of the worker',
-      { text: clipped(error, reasonLengthMax), tone: 'warning' },
-    ])
+    context.push(['Remark of the worker', { text: errorWords(error), tone: 'warning' }])
   return {
-    ...headOf(place, job, isCodeQuestion(name) ? 'its code has changed' : name),
+    ...headOf(location, job, waitTitle(name)),
     ...(question !== undefined && wholeValue(question)),
-    key: `${id} ${name} ${digest}`,
+    key: waitKey(id, wait),
     kind: question === undefined ? 'Wait' : 'Question',
-    tone: 'active',
+    tone: refusal === undefined ? 'active' : 'quiet',
     atMs: startedMs,
     context,
-    actions: choices?.map((choice) => ({
-      ...answer,
-      label: choice,
-      given: { ...given, choice },
-    })) ?? [{ ...answer, label: 'Send', field: `Answer to ${about}` }],
+    actions: refusal === undefined ? actions : [],
   }
 }
 
-function headOf(place: Place, job: JobStatus, wait?: string): Pick<ViewCard, 'title' | 'atMs'> {
-  const link = { text: jobTitle(job), to: jobAddress(place, job.id) }
+function headOf(
+  location: Location,
+  job: JobStatus,
+  wait?: string,
+): Pick<ViewCard, 'title' | 'atMs'> {
+  const link = { text: jobTitle(job), to: jobAddress(location, job.id) }
   return {
     title: wait === undefined ? link : [link, ': ', wait],
     atMs: job.endedMs ?? job.startedMs,
@@ -210,22 +250,22 @@ function headOf(place: Place, job: JobStatus, wait?: string): Pick<ViewCard, 'ti
 }
 
 async function deadJobs(
-  place: Place,
+  location: Location,
   queues: readonly ShownQueue[],
 ): Promise<{ cards: readonly ViewCard[]; more: number }> {
   const count = queues.reduce((sum, { dead = 0 }) => sum + dead, 0)
-  const jobs = count === 0 ? [] : await place.list({ state: 'dead', limit: deadMax })
+  const jobs = count === 0 ? [] : await location.list({ state: 'dead', limit: deadMax })
   const cards = jobs.map(async (job): Promise<ViewCard> => {
     const { id, parent, error = '' } = job
     return {
-      ...headOf(place, job),
+      ...headOf(location, job),
       key: id,
       kind: 'Dead job',
       tone: 'bad',
-      text: clipped(error, errorLengthMax),
-      context: parent === undefined ? [] : [['Child of', jobLink(place, parent)]],
-      actions: ((await isRetriedAlone(place, job)) ? [retrying, deleting] : [deleting]).map(
-        (action) => jobAction(place, job, action),
+      text: errorWords(error, errorLengthMax),
+      context: parent === undefined ? [] : [['Child of', jobLink(location, parent)]],
+      actions: ((await isRetriedAlone(location, job)) ? [retrying, deleting] : [deleting]).map(
+        (action) => jobAction(location, job, action),
       ),
     }
   })
@@ -234,6 +274,6 @@ async function deadJobs(
 }
 
 /** The parent of a child has gone on without it, or starts it again in a retry of its own. */
-async function isRetriedAlone(place: Place, { parent }: JobStatus): Promise<boolean> {
-  return parent === undefined || (await place.find(parent))?.schedule !== undefined
+export async function isRetriedAlone(location: Location, { parent }: JobStatus): Promise<boolean> {
+  return parent === undefined || (await location.find(parent))?.schedule !== undefined
 }

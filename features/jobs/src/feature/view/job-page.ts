@@ -1,7 +1,6 @@
-// The page of one job.
+// The page of one job. It leads with what has happened and who has decided it.
 
 import type {
-  Cell,
   Phrase,
   ViewAction,
   ViewBlock,
@@ -15,34 +14,29 @@ import type { HistoryEntry } from '../../steps/history.ts'
 import { attemptText } from '../commands/job-output.ts'
 import { rateText } from '../job-tables.ts'
 import { waitCards } from './job-needs.ts'
-import { type JobWatch, type Journal, valueLengthMax } from './job-watch.ts'
+import { type Input, type OutputEnd, valueLengthMax } from './job-watch.ts'
+import type { Location } from './locations.ts'
+import { answerSentence, decisionBlock, decisionsOf, waitOutcomes } from './outcomes.ts'
 import {
+  capitalized,
   clipped,
   deleting,
+  errorWords,
   jobAction,
   jobAddress,
-  jobLink,
   jobTitle,
   pauseAction,
-  reasonLengthMax,
-  reasonOf,
   retrying,
   shortId,
   stateBadge,
+  waitPhrases,
   waitsForCode,
-  waitText,
 } from './phrases.ts'
-import type { Place } from './places.ts'
 import type { Reading } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
-import { shownEntries, type TimelineTerms, timelineBlock } from './timeline.ts'
+import { timelineBlock } from './timeline.ts'
 
-interface Child {
-  readonly entry: HistoryEntry
-  /** Undefined if it has expired, or was deleted. */
-  readonly job: JobStatus | undefined
-}
-
+/** So many open children are read, to find one that does not run. */
 const childrenMax = 20
 const questionsBytesMax = 80_000
 const waitsMax = 20
@@ -53,7 +47,8 @@ export async function jobPage(
   job: JobStatus,
   request: ViewRequest,
 ): Promise<ViewPage> {
-  const { place } = store
+  const { location } = store
+  const { nameOf } = request
   const watch = await store.job(job)
   const [input, journal, output, result] = await Promise.all([
     watch.input({ isWhole: request.query.input === 'whole' }),
@@ -62,16 +57,10 @@ export async function jobPage(
     job.state === 'done' ? watch.result() : undefined,
   ])
   const { history = [] } = journal.value ?? {}
-  const [children, { results, whole }] = await Promise.all([
-    childrenOf(place, history, request),
-    resultsOf(watch, journal.value, request),
-  ])
-  const cards = waitCards(place, job, journal, { waitsMax, bytesMax: questionsBytesMax })
+  const cards = waitCards(location, job, journal, { waitsMax, bytesMax: questionsBytesMax, nameOf })
+  const decisions = decisionsOf(history)
   const failure = waitsForCode(job) ? undefined : (job.stack ?? job.error)
-  const asking =
-    cards.length > 0 &&
-    ({ kind: 'cards', id: 'waits', title: 'It waits for an answer', cards } as const)
-  const steps: (ViewBlock | false)[] = [
+  const timeline: ViewBlock | false =
     journal.value === undefined
       ? {
           kind: 'timeline',
@@ -80,110 +69,124 @@ export async function jobPage(
           spans: [],
           empty: journal.says ?? '',
         }
-      : history.length > 0 && timelineBlock(history, { ...request, place, job, results }),
-    children.length > 0 && childBlock(place, children, history),
-  ]
-  const values: (ViewBlock | false | undefined)[] = [
-    job.parts > 0 && {
-      kind: 'text',
-      id: 'output',
-      title: 'Output',
-      text: output.value?.text ?? '',
-      isLog: true,
-      empty: output.says ?? 'It is empty.',
-      note:
-        output.value?.isWhole === false
-          ? `This is its end. For all of it, run: myelin job watch ${job.id}`
-          : undefined,
-    },
-    failure !== undefined && {
-      kind: 'text',
-      id: 'error',
-      title: job.state === 'dead' ? 'Error' : 'Last error',
-      text: clipped(failure, valueLengthMax),
-    },
-    input.value === 'large'
-      ? {
-          ...textBlock('Input', {}),
-          empty: {
-            text: 'It is large. Load it.',
-            to: jobAddress(place, job.id, { input: 'whole' }),
-          },
-        }
-      : textBlock('Input', { ...input, value: input.value?.text ?? '' }),
-    result && textBlock('Result', result),
+      : history.length > 0 &&
+        (await timelineBlock({ ...request, store, job, journal: journal.value }))
+  const details: ViewBlock[] = [
+    inputBlock(location, job, input),
     {
       kind: 'facts',
       id: 'facts',
       title: 'Details',
       isHalf: true,
-      facts: factsOf(place, job, request),
+      facts: factsOf(location, job, request),
     },
   ]
-  // A long timeline would push the values out of sight.
-  const blocks = [
-    asking,
-    whole,
-    ...(history.length > shortHistoryMax ? [...values, ...steps] : [...steps, ...values]),
+  const blocks: (ViewBlock | false | undefined)[] = [
+    cards.length > 0 && { kind: 'cards', id: 'waits', title: 'It waits for an answer', cards },
+    decisions.length > 0 && decisionBlock(decisions, nameOf),
+    failure !== undefined && {
+      kind: 'code',
+      id: 'error',
+      title: job.state === 'dead' ? 'Error' : 'Last error',
+      text: clipped(failure, valueLengthMax),
+    },
+    result && {
+      ...valueBlock('Result', result),
+      ...((result.value?.length ?? 0) > valueLengthMax && {
+        note: `This is its start. For all of it, run: myelin job watch ${job.id}`,
+      }),
+    },
+    job.parts > 0 && outputBlock(job, output),
+    // A long timeline would push the input out of sight.
+    ...(history.length > shortHistoryMax ? [...details, timeline] : [timeline, ...details]),
   ]
-  const query = { at: place.name }
+  const query = { at: location.name }
+  const answered =
+    decisions[0]?.from === undefined ? [] : [' ', answerSentence(decisions[0], nameOf)]
   return {
     title: [`${jobTitle(job)} `, stateBadge(job)],
     parents: [
       { label: 'Jobs', to: { query } },
       { label: job.queue, to: { query: { ...query, queue: job.queue } } },
       ...(job.parent
-        ? [{ label: `Parent ${shortId(job.parent)}`, to: jobAddress(place, job.parent) }]
+        ? [{ label: `Parent ${shortId(job.parent)}`, to: jobAddress(location, job.parent) }]
         : []),
     ],
-    summary: await summaryOf(place, job, children),
-    actions: actionsOf(place, job),
+    summary: [...(await summaryOf(location, job, history)), ...answered],
+    actions: actionsOf(location, job),
     blocks: blocks.filter((block) => typeof block === 'object'),
+    outcomes: waitOutcomes(job, history, nameOf),
   }
 }
 
-function textBlock(
+/** For an id that the store does not have, or does not show to this agent. */
+export function absentJobPage({ name }: Location, id: string): ViewPage {
+  return {
+    title: `Job ${shortId(id)}`,
+    parents: [{ label: 'Jobs', to: { query: { at: name } } }],
+    summary: `There is no such job at ${name}. It may have been deleted, or have expired.`,
+    blocks: [],
+  }
+}
+
+function valueBlock(
   title: string,
   { value = '', says = 'There is none.' }: Reading<string>,
 ): ViewBlock {
-  return { kind: 'text', id: title, title, text: value, empty: says, isHalf: true }
+  return { kind: 'code', id: title, title, text: value, empty: says }
 }
 
-/** Those of the timeline's page, and as a block the one that the address names. */
-async function resultsOf(
-  watch: JobWatch,
-  journal: Journal | undefined,
-  { query, path: [, , part, step = ''] }: ViewRequest,
-): Promise<Pick<TimelineTerms, 'results'> & { readonly whole: ViewBlock | undefined }> {
-  const { history = [], resultAt = new Map<string, number>() } = journal ?? {}
-  const shown = shownEntries(history, query).shown.flatMap(({ name }) => {
-    const at = resultAt.get(name)
-    return at === undefined ? [] : { name, at }
-  })
-  const chosen = part === 'result' ? resultAt.get(step) : undefined
-  const [{ value: starts }, text] = await Promise.all([
-    watch.stepResults(shown.map(({ at }) => at)),
-    chosen === undefined ? undefined : watch.stepResult(chosen),
-  ])
+function inputBlock(
+  location: Location,
+  job: JobStatus,
+  input: Reading<Input | 'large'>,
+): ViewBlock {
+  if (input.value !== 'large')
+    return { ...valueBlock('Input', { ...input, value: input.value?.text ?? '' }), isHalf: true }
+  const empty = {
+    text: 'It is large. Load it.',
+    to: jobAddress(location, job.id, { input: 'whole' }),
+  }
+  return { ...valueBlock('Input', {}), isHalf: true, empty }
+}
+
+function outputBlock(job: JobStatus, { value, says }: Reading<OutputEnd>): ViewBlock {
   return {
-    results: new Map(shown.map(({ name, at }) => [name, starts?.has(at) ? starts.get(at) : null])),
-    whole: text && { ...textBlock(`Result of "${step}"`, text), id: 'step-result', isHalf: false },
+    kind: 'text',
+    id: 'output',
+    title: 'Output',
+    text: value?.text ?? '',
+    isLog: true,
+    empty: says ?? 'It is empty.',
+    note:
+      value?.isWhole === false
+        ? `This is its end. For all of it, run: myelin job watch ${job.id}`
+        : undefined,
   }
 }
 
-function actionsOf(place: Place, job: JobStatus): readonly ViewAction[] {
-  if (job.state === 'done') return [jobAction(place, job, deleting)]
-  if (isEnd(job.state)) return [jobAction(place, job, retrying), jobAction(place, job, deleting)]
-  return [
-    jobAction(place, job, { name: 'cancel', label: 'Cancel', confirm: 'Cancel this job' }),
-    pauseAction(place, job, ' the queue'),
-  ]
+function actionsOf(location: Location, job: JobStatus): readonly ViewAction[] {
+  const next = { query: { at: location.name, queue: job.queue } }
+  const remove = { ...jobAction(location, job, deleting), next }
+  if (job.state === 'done') return [remove]
+  if (isEnd(job.state)) return [jobAction(location, job, retrying), remove]
+  const cancelling = {
+    name: 'cancel',
+    label: 'Cancel',
+    confirm: 'Cancel this job',
+    kind: 'destructive',
+  } as const
+  return [jobAction(location, job, cancelling), pauseAction(location, job, ' the queue')]
 }
 
-/** Why it waits, down to the child that does not run. */
-async function summaryOf(place: Place, job: JobStatus, children: readonly Child[]): Promise<Cell> {
-  const { state, createdMs, endedMs = createdMs } = job
-  if (state === 'dead') return { text: `It has failed: ${reasonOf(job)}`, tone: 'bad' }
+/** How it has ended, or why it waits, down to the child that does not run. */
+async function summaryOf(
+  location: Location,
+  job: JobStatus,
+  history: readonly HistoryEntry[],
+): Promise<readonly Phrase[]> {
+  const { state, createdMs, endedMs = createdMs, error = '' } = job
+  if (state === 'dead') return [{ text: `It has failed: ${errorWords(error)}`, tone: 'bad' }]
   if (isEnd(state))
     return [
       `It was ${state} `,
@@ -192,83 +195,51 @@ async function summaryOf(place: Place, job: JobStatus, children: readonly Child[
       { durationMs: endedMs - createdMs },
       ' after it was submitted.',
     ]
-  const phrases: Phrase[] = [
-    await whyOf(place, job).then((why) => `${why.charAt(0).toUpperCase()}${why.slice(1)}.`),
-  ]
-  const open = children.filter((child) => child.job !== undefined && !isEnd(child.job.state))
-  const { entry, job: child } = open.find((one) => one.job?.state !== 'running') ?? open[0] ?? {}
-  if (entry === undefined || child === undefined) return phrases
-  return [
-    ...phrases,
-    ' Its child ',
-    { text: entry.name, to: jobAddress(place, child.id) },
-    ` is ${child.state}: ${await whyOf(place, child)}.`,
-  ]
+  const [first, ...rest] = await whyOf(location, job)
+  const phrases = [capitalized(first), ...rest, '.']
+  const reading = history
+    .filter(({ state, child }) => state === 'open' && child !== undefined)
+    .slice(0, childrenMax)
+    .map(async ({ name, child = '' }) => {
+      const job = await location.find(child)
+      return job === undefined || isEnd(job.state) ? [] : { name, child: job }
+    })
+  const children = (await Promise.all(reading)).flat()
+  const { name, child } = children.find((one) => one.child.state !== 'running') ?? children[0] ?? {}
+  if (name === undefined || child === undefined) return phrases
+  const [why, ...more] = await whyOf(location, child)
+  const link = { text: name, to: jobAddress(location, child.id) }
+  return [...phrases, ' Its child ', link, ` is ${stateBadge(child).badge}: ${why}`, ...more, '.']
 }
 
-async function whyOf(place: Place, job: JobStatus): Promise<string> {
-  const why = clipped(waitText(job), 2 * reasonLengthMax)
+async function whyOf(location: Location, job: JobStatus): Promise<readonly [string, ...Phrase[]]> {
+  const why = waitPhrases(job)
   if (job.state !== 'waiting' || job.isPaused || job.workers === 0) return why
   const {
     workers = [],
     waiting = 1,
     running = 0,
     rateLimit,
-  } = (await place.queues()).find(({ queue }) => queue === job.queue) ?? {}
+  } = (await location.queues()).find(({ queue }) => queue === job.queue) ?? {}
   const slots = workers.reduce((sum, one) => sum + (one.isDraining ? 0 : one.concurrency), 0)
   const limit = rateLimit ? `, and the queue has ${rateText(rateLimit)}` : ''
-  return `${why} among ${waiting.toLocaleString('en')}; the workers run ${running} and take ${slots} at once${limit}`
+  return [
+    ...why,
+    ` among ${waiting.toLocaleString('en')}; the workers run ${running} and take ${slots} at once${limit}`,
+  ]
 }
 
-/** Those that are open or have failed come before those of the timeline's page. */
-async function childrenOf(
-  place: Place,
-  history: readonly HistoryEntry[],
-  { query }: ViewRequest,
-): Promise<readonly Child[]> {
-  const urgent = ['open', 'failed'].flatMap((state) => history.filter((one) => one.state === state))
-  const entries = [...new Set([...urgent, ...shownEntries(history, query).shown])].filter(
-    ({ child }) => child !== undefined,
-  )
-  const reading = entries.slice(0, childrenMax).map(async (entry) => ({
-    entry,
-    job: await place.find(entry.child ?? ''),
-  }))
-  return await Promise.all(reading)
-}
-
-function childBlock(
-  place: Place,
-  children: readonly Child[],
-  history: readonly HistoryEntry[],
-): ViewBlock {
-  const count = history.filter(({ kind }) => kind === 'child').length
-  return {
-    kind: 'table',
-    id: 'children',
-    title:
-      children.length < count
-        ? `Children: ${children.length} of ${count.toLocaleString('en')}`
-        : 'Children',
-    columns: ['Name', 'Job', 'Queue', 'State', 'Why'],
-    rows: children.map(({ entry: { name, state }, job }) => ({
-      key: name,
-      cells: job
-        ? [name, jobLink(place, job.id), job.queue, stateBadge(job), reasonOf(job)]
-        : [name, '', '', state, 'the job is no longer stored'],
-    })),
-  }
-}
-
-function factsOf(place: Place, job: JobStatus, { nameOf }: ViewRequest): readonly ViewFact[] {
-  const time = (atMs: number | undefined): Phrase | undefined =>
-    atMs === undefined ? undefined : { atMs }
+function factsOf(location: Location, job: JobStatus, { nameOf }: ViewRequest): readonly ViewFact[] {
+  const time = (dateMs: number | undefined): Phrase | undefined =>
+    dateMs === undefined ? undefined : { dateMs }
+  const code = (text: string | undefined): Phrase | undefined =>
+    text && { text, isCode: true, copy: true }
   const facts = {
-    Id: { text: job.id, isCode: true },
-    Key: job.idempotencyKey,
+    Id: code(job.id),
+    Key: code(job.idempotencyKey),
     Labels: namesText({ labels: job.labels }),
     Version: job.version,
-    'Kept at': place.name,
+    'Kept at': location.name,
     Submitter: nameOf(job.submitter),
     Worker: job.worker && nameOf(job.worker),
     Attempt: attemptText(job, ' of '),
@@ -281,7 +252,7 @@ function factsOf(place: Place, job: JobStatus, { nameOf }: ViewRequest): readonl
     Due: time(job.dueMs),
     Ended: time(job.endedMs),
     Expires: time(job.expiresMs),
-    Trace: job.trace,
+    Trace: code(job.trace),
   } satisfies Record<string, Phrase | undefined>
   return Object.entries(facts).flatMap(([label, fact]) => (fact ? [[label, fact] as const] : []))
 }

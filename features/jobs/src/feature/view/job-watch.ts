@@ -4,8 +4,8 @@ import type { JobStatus, Position } from '../../backend.ts'
 import { Job } from '../../job.ts'
 import type { JobParts } from '../../job-parts.ts'
 import type { JournalEntry, JournalPage } from '../../journal.ts'
-import { openWaits } from '../../journal-reader.ts'
-import { type HistoryEntry, historyOf } from '../../steps/history.ts'
+import { openWaits, pendingAnswer } from '../../journal-reader.ts'
+import { type HistoryEntry, historyOf, signedPart } from '../../steps/history.ts'
 import { Inbox } from '../../steps/inbox.ts'
 import { JournalIndex } from '../../steps/journal-index.ts'
 import { shownValue } from '../../values.ts'
@@ -14,8 +14,11 @@ import { type Reading, Readings } from './readings.ts'
 import { StepResults } from './step-results.ts'
 
 export interface Journal {
+  /** A wait has the sender and the value of its answer as soon as that is stored, also before a worker has taken it. */
   readonly history: readonly HistoryEntry[]
   readonly waits: readonly HistoryEntry[]
+  /** The only agents that may answer a wait, by its name. */
+  readonly senders: ReadonlyMap<string, readonly string[] | undefined>
   /** The indexes of the entries that have the results of its steps and children, by their names. */
   readonly resultAt: ReadonlyMap<string, number>
   /** The types of messages for which it sleeps in a wait of an earlier version, which has no name. */
@@ -136,7 +139,10 @@ export class JobWatch {
       inbox: new Inbox({ id, task: this.#task }, index),
       decode: shownValue,
     }
-    const history = historyOf(read, false)
+    const history = historyOf(read, false).map((entry) => {
+      const at = entry.state === 'open' && entry.kind === 'wait' && pendingAnswer(read, entry.name)
+      return typeof at === 'number' ? { ...entry, ...signedPart(read, at) } : entry
+    })
     const unnamed = (status.sleep?.messages ?? []).filter(
       (type) => !history.some((one) => one.type === type),
     )
@@ -146,7 +152,9 @@ export class JobWatch {
       const at = kind === 'child' ? child?.end : kind === 'step' ? outcomeIndex : undefined
       if (at !== undefined && state === 'done') resultAt.set(name, at)
     }
-    this.#journal = { of, length, history, resultAt, unnamed, waits: openWaits(read, history) }
+    const waits = openWaits(read, history)
+    const senders = new Map(waits.map(({ name }) => [name, index.calls.get(name)?.ask?.from]))
+    this.#journal = { of, length, history, resultAt, unnamed, waits, senders }
     return this.#journal
   }
 

@@ -7,7 +7,8 @@ import { isEnd, type JobState, type JobStatus } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
 import { namesText } from '../../job-names.ts'
 import { textOrBytes } from '../commands/job-output.ts'
-import type { Place } from './places.ts'
+import type { Location } from './locations.ts'
+import { sleepsForMessage } from './sleeping-search.ts'
 
 const tones: Readonly<Record<JobState, Tone>> = {
   waiting: 'quiet',
@@ -22,11 +23,17 @@ const titleLengthMax = 80
 const namesLengthMax = 120
 const factsMax = 16
 export const reasonLengthMax = 240
+export const askingWord = 'awaiting answer'
 
 export function clipped(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text
   const left = (text.length - lengthMax).toLocaleString('en')
   return `${text.slice(0, lengthMax).toWellFormed()}… (${left} more characters)`
+}
+
+/** The error of a job for a sentence. The block "Error" keeps its code. */
+export function errorWords(error: string, lengthMax = reasonLengthMax): string {
+  return clipped(error.replaceAll(/\bJOB_[A-Z_]+: /g, ''), lengthMax)
 }
 
 /** JSON would lose dates, maps and large numbers. */
@@ -62,15 +69,15 @@ export function jobTitle(job: JobStatus): string {
 }
 
 export function jobAddress(
-  { name }: Place,
+  { name }: Location,
   id: string,
   query: ViewAddress['query'] = {},
 ): ViewAddress {
   return { path: ['job', id], query: { at: name, ...query } }
 }
 
-export function jobLink(place: Place, id: string): Phrase {
-  return { text: shortId(id), isCode: true, to: jobAddress(place, id) }
+export function jobLink(location: Location, id: string): Phrase {
+  return { text: shortId(id), isCode: true, to: jobAddress(location, id) }
 }
 
 /** The key, or else the labels, lead to the job. */
@@ -83,8 +90,19 @@ export function namesCell({ idempotencyKey, labels }: JobStatus, to: ViewAddress
   return second === undefined ? link : [link, ' ', { text: second, tone: 'quiet' }]
 }
 
-export function stateBadge({ state }: Pick<JobStatus, 'state'>): Phrase {
-  return { badge: state, tone: tones[state] }
+/** A job that sleeps until a message comes is `delayed`, which would not say that it needs one. */
+export function stateBadge(job: JobStatus): { readonly badge: string; readonly tone: Tone } {
+  return sleepsForMessage(job)
+    ? { badge: askingWord, tone: 'active' }
+    : { badge: job.state, tone: tones[job.state] }
+}
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}
+
+export function jobCount(count: number, adjective = ''): string {
+  return `${count.toLocaleString('en')} ${adjective}${count === 1 ? 'job' : 'jobs'}`
 }
 
 /** Whether this wait is the question with which a job reports that its code has changed. */
@@ -96,26 +114,56 @@ export function waitsForCode({ sleep }: JobStatus): boolean {
   return sleep?.messages.some(isCodeQuestion) === true
 }
 
-export function waitText(job: JobStatus): string {
-  return waitsForCode(job)
-    ? 'its code has changed, so it waits for a worker that fits, or for your decision'
-    : describeWait(job)
+export function waitTitle(name: string): string {
+  return isCodeQuestion(name) ? 'its code has changed' : name
+}
+
+/** What a job that has not ended waits for. The page puts times into the zone of the browser. */
+export function waitPhrases(job: JobStatus): readonly [string, ...Phrase[]] {
+  const { sleep, schedule, dueMs, error, isBlocked } = job
+  if (waitsForCode(job))
+    return ['its code has changed, so it waits for a worker that fits, or for your decision']
+  if (schedule !== undefined && dueMs !== undefined)
+    return [
+      `it is the schedule "${schedule.cron}" in ${schedule.timeZone}, next on `,
+      { dateMs: dueMs },
+    ]
+  if (sleep === undefined || isBlocked) return [errorWords(describeWait(job))]
+  const awaited = [
+    ...sleep.messages.map((type) => `an answer to "${type}"`),
+    ...(sleep.children > 0 ? ['the end of a child'] : []),
+  ].join(' or ')
+  return [
+    awaited === '' ? 'it sleeps' : clipped(`it waits for ${awaited}`, reasonLengthMax),
+    ...(dueMs === undefined ? [] : [' until ', { dateMs: dueMs }]),
+    ...(error === undefined ? [] : [`; ${errorWords(error)}`]),
+  ]
 }
 
 /** What it waits for, or why it has failed. */
-export function reasonOf(job: JobStatus): string {
-  const reason = job.state === 'dead' ? (job.error ?? '') : isEnd(job.state) ? '' : waitText(job)
-  return clipped(reason, reasonLengthMax)
+export function reasonOf(job: JobStatus): readonly Phrase[] {
+  if (job.state === 'dead') return [errorWords(job.error ?? '')]
+  if (isEnd(job.state)) return []
+  const [first, ...rest] = waitPhrases(job)
+  return [capitalized(first), ...rest]
+}
+
+/** Names a job to a bulk action, with the end that the person has seen. */
+export function jobItem({ id, endedMs }: JobStatus): string {
+  return `${id}:${endedMs ?? ''}`
 }
 
 /** An action names the end that the person has seen, so that it meets no later one. */
 export function jobAction(
-  place: Place,
+  location: Location,
   { id, queue, endedMs }: JobStatus,
-  { from, ...action }: Pick<ViewAction, 'name' | 'label' | 'confirm'> & { readonly from?: string },
+  {
+    from,
+    ...action
+  }: Pick<ViewAction, 'name' | 'label' | 'confirm' | 'kind'> & { readonly from?: string },
 ): ViewAction {
   const given = {
-    at: place.name,
+    at: location.name,
     id,
     ...(endedMs && { ended: String(endedMs) }),
     ...(from !== undefined && { from }),
@@ -123,14 +171,19 @@ export function jobAction(
   return { ...action, given, about: from ?? `${queue} ${shortId(id)}` }
 }
 
-export const retrying = { name: 'retry', label: 'Retry' } as const
-export const deleting = { name: 'delete', label: 'Delete', confirm: 'Delete for good' } as const
+export const retrying = { name: 'retry', label: 'Retry', kind: 'primary' } as const
+export const deleting = {
+  name: 'delete',
+  label: 'Delete',
+  confirm: 'Delete for good',
+  kind: 'destructive',
+} as const
 
 export function pauseAction(
-  place: Place,
+  location: Location,
   { queue, isPaused }: Pick<JobStatus, 'queue' | 'isPaused'>,
   object = '',
 ): ViewAction {
   const [name, verb] = isPaused ? ['resume', 'Resume'] : ['pause', 'Pause']
-  return { name, label: verb + object, about: queue, given: { at: place.name, queue } }
+  return { name, label: verb + object, about: queue, given: { at: location.name, queue } }
 }

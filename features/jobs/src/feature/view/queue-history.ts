@@ -1,6 +1,6 @@
 // The backlog of each queue and the rate at which its jobs get done, for as long as a page looks at them.
 
-import type { Place, ShownQueue } from './places.ts'
+import type { Location, ShownQueue } from './locations.ts'
 
 export interface Sample {
   readonly atMs: number
@@ -15,6 +15,8 @@ interface QueueSample {
 }
 
 const everyMs = 5000
+/** A page that is open takes a sample at least this often. */
+const gapMs = 4 * everyMs
 const samplesMax = 120
 const windowMs = 60_000
 const windowMsMin = 1000
@@ -27,15 +29,15 @@ export class QueueHistory {
   #sampling: Promise<void> | undefined
 
   /** The rate is measured for the queues that `shown` names. */
-  async sample(place: Place, look: Look): Promise<void> {
+  async sample(location: Location, look: Look): Promise<void> {
     if (look.nowMs - (this.samples.at(-1)?.atMs ?? -Infinity) < everyMs) return
-    this.#sampling ??= this.#sample(place, look).finally(() => {
+    this.#sampling ??= this.#sample(location, look).finally(() => {
       this.#sampling = undefined
     })
     await this.#sampling
   }
 
-  async #sample(place: Place, { queues, shown, nowMs }: Look): Promise<void> {
+  async #sample(location: Location, { queues, shown, nowMs }: Look): Promise<void> {
     const recent = this.samples.filter(({ atMs }) => atMs > nowMs - samplesMax * everyMs)
     const last = recent.at(-1)
     const sampling = queues.map(
@@ -46,12 +48,22 @@ export class QueueHistory {
           last && nowMs - last.atMs <= windowMs ? last.queues.get(queue)?.done : undefined
         const growth = (1000 * (done - (before ?? done))) / (nowMs - (last?.atMs ?? 0))
         // Old jobs expire, so the count can grow less than jobs end. A list misses old jobs that end late.
-        const rate = Math.max(growth, done === 0 ? 0 : await listedRate(place, queue, nowMs))
+        const rate = Math.max(growth, done === 0 ? 0 : await listedRate(location, queue, nowMs))
         return [queue, { waiting, done, rate: Number(rate.toPrecision(2)) }]
       },
     )
     this.samples = [...recent, { atMs: nowMs, queues: new Map(await Promise.all(sampling)) }]
   }
+}
+
+/** Adds a point without values wherever samples are missing, so that a chart draws no line there. */
+export function withGaps(
+  samples: readonly Sample[],
+): readonly (Pick<Sample, 'atMs'> & Partial<Sample>)[] {
+  return samples.flatMap((sample, index) => {
+    const { atMs } = samples[index - 1] ?? sample
+    return sample.atMs - atMs > gapMs ? [{ atMs: atMs + everyMs }, sample] : [sample]
+  })
 }
 
 interface Look {
@@ -60,10 +72,10 @@ interface Look {
   readonly nowMs: number
 }
 
-async function listedRate(place: Place, queue: string, nowMs: number): Promise<number> {
+async function listedRate(location: Location, queue: string, nowMs: number): Promise<number> {
   let ends: number[] = []
   for (const limit of listLengths) {
-    const jobs = await place.list({ queue, state: 'done', limit })
+    const jobs = await location.list({ queue, state: 'done', limit })
     ends = jobs.flatMap(({ endedMs = 0 }) => (endedMs > nowMs - windowMs ? [endedMs] : []))
     if (ends.length < limit) break
   }

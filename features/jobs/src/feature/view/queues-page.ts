@@ -1,50 +1,32 @@
 // The first page of the jobs: the queues of a store with their backlog and rate, and a list of its jobs.
 
-import type {
-  Cell,
-  Phrase,
-  ViewAction,
-  ViewBlock,
-  ViewLink,
-  ViewPage,
-  ViewRequest,
-  ViewRow,
-} from '@myelin/feature'
+import type { Cell, Phrase, ViewBlock, ViewPage, ViewRequest, ViewRow } from '@myelin/feature'
 import { pageOfList } from '@myelin/feature'
-import { type JobState, type JobStatus, jobStates } from '../../backend.ts'
-import { hasCode } from '../../errors.ts'
-import { hasNames } from '../../job-names.ts'
-import { jobIdPattern } from '../../job-rules.ts'
+import type { AgentId } from '@myelin/identity'
+import type { JobState } from '../../backend.ts'
 import { rateText, remarkOn } from '../job-tables.ts'
-import { jobAddress, jobLink, namesCell, pauseAction, reasonOf, stateBadge } from './phrases.ts'
-import type { Place, ShownQueue } from './places.ts'
-import type { Sample } from './queue-history.ts'
-import { beingRead } from './readings.ts'
+import { deadActions, listBlock, listFilters } from './job-list.ts'
+import { readList } from './list-reader.ts'
+import type { Location, ShownQueue } from './locations.ts'
+import { pauseAction } from './phrases.ts'
+import { type Sample, withGaps } from './queue-history.ts'
 import type { StoreWatch } from './store-watch.ts'
 
 const queuesMax = 25
-const choicesMax = 100
-const jobsMax = 50
-const searching =
-  'Searching. In a broker, the first search reads all jobs, which may take a minute.'
 const workersMax = 3
 const shownStates = ['waiting', 'delayed', 'running', 'dead', 'done'] as const
 
-interface Listed {
-  readonly jobs: readonly JobStatus[]
-  /** Why there are none. */
-  readonly says?: string | undefined
-}
-
 interface Look extends ViewRequest {
-  readonly places: readonly Place[]
+  readonly locations: readonly Location[]
   readonly nowMs: number
+  /** The other agents from which the workers of this one take jobs. */
+  readonly keepers: readonly AgentId[]
 }
 
 export async function queuesPage(store: StoreWatch, look: Look): Promise<ViewPage> {
-  const { place, history } = store
+  const { location, history } = store
   const { query, nowMs } = look
-  const all = await place.queues()
+  const all = await location.queues()
   const chosen = all.filter(({ queue }) => queue === (query.queue || queue))
   // An order by their counts would move the rows all the time.
   const rank = (one: ShownQueue): number =>
@@ -55,10 +37,11 @@ export async function queuesPage(store: StoreWatch, look: Look): Promise<ViewPag
   const ordered = chosen.length > queuesMax ? chosen.toSorted((a, b) => rank(a) - rank(b)) : chosen
   const { items, links } = pageOfList(ordered, { query, key: 'queues', size: queuesMax })
   const shown = new Set(items.map(({ queue }) => queue))
-  const [list] = await Promise.all([
-    listBlock(store, all, look),
-    history.sample(place, { queues: all, shown, nowMs }),
+  const [listed] = await Promise.all([
+    readList(store, query),
+    history.sample(location, { queues: all, shown, nowMs }),
   ])
+  const list = listBlock(location, listed, look)
   const total = (state: JobState): number => chosen.reduce((sum, one) => sum + (one[state] ?? 0), 0)
   const rates = history.samples.at(-1)?.queues
   const queues: ViewBlock = {
@@ -66,35 +49,50 @@ export async function queuesPage(store: StoreWatch, look: Look): Promise<ViewPag
     id: 'queues',
     title: 'Queues',
     ...links,
-    columns: ['Queue', 'Waiting', 'Delayed', 'Running', 'Dead', 'Done', 'Done a second', 'Workers'],
-    rows: items.map((one) => queueRow(place, one, { ...look, rate: rates?.get(one.queue)?.rate })),
-    empty: query.queue
-      ? `There is no queue "${query.queue}".`
-      : 'There is no queue yet. Submit a job with "myelin job submit".',
+    columns: [
+      'Queue',
+      'Waiting',
+      'Delayed',
+      'Running',
+      'Dead',
+      'Done',
+      'Done per second',
+      'Workers',
+    ],
+    rows: items.map((one) =>
+      queueRow(location, one, { ...look, rate: rates?.get(one.queue)?.rate }),
+    ),
+    empty: query.queue ? `There is no queue "${query.queue}".` : noQueueText(look),
   }
   const counts = (['waiting', 'delayed', 'running', 'dead'] as const).flatMap((state, at) => [
     at > 0 ? ', ' : '',
     total(state),
     ` ${state}`,
   ])
-  const stores = look.places
-    .filter(({ name }) => name !== place.name)
+  const stores = look.locations
+    .filter(({ name }) => name !== location.name)
     .flatMap(({ name }): Phrase[] => [' Also: ', { text: name, to: { query: { at: name } } }, '.'])
   return {
     title: query.queue ? `Jobs of ${query.queue}` : 'Jobs',
     ...(query.queue && { parents: [{ label: 'Jobs', to: { query: { at: query.at } } }] }),
-    summary: [...counts, ` at ${place.name}.`, ...stores],
-    actions: query.queue && total('dead') > 0 ? deadActions(place, query.queue) : [],
-    blocks: query.id
-      ? [list, queues]
-      : query.state
-        ? [queues, list]
+    summary: [...counts, ` at ${location.name}.`, ...stores],
+    actions: deadActions(location, listed, { query, deadCount: total('dead') }),
+    filters: listFilters(all, query),
+    blocks:
+      query.id || query.state || query.within || query.before
+        ? [list, queues]
         : [queues, ...charts(history.samples, chosen), list],
   }
 }
 
+function noQueueText({ keepers, nameOf }: Look): string {
+  if (keepers.length === 0) return 'There is no queue yet. Submit a job with "myelin job submit".'
+  const names = keepers.map((keeper) => nameOf(keeper)).join(' and ')
+  return `The workers of this agent take their jobs from ${names}. To see those, open the dashboard there, or set jobs.at to that agent.`
+}
+
 function queueRow(
-  place: Place,
+  location: Location,
   one: ShownQueue,
   { nameOf, rate }: Look & { readonly rate: number | undefined },
 ): ViewRow {
@@ -106,7 +104,7 @@ function queueRow(
     (names.length > workersMax ? ` and ${names.length - workersMax} more` : '')
   const served: Cell =
     workers.length === 0
-      ? { text: 'no worker', tone: waiting > 0 ? 'bad' : 'quiet' }
+      ? { text: 'No worker', tone: waiting > 0 ? 'bad' : 'quiet' }
       : named.endsWith(')')
         ? `${named}; ${slots} at once`
         : `${named} (${slots} at once)`
@@ -119,9 +117,9 @@ function queueRow(
   ]
   const countOf = (state: JobState): Cell => {
     const count = one[state]
-    return count ? { count, to: { query: { at: place.name, queue, state } } } : (count ?? '')
+    return count ? { count, to: { query: { at: location.name, queue, state } } } : (count ?? '')
   }
-  const link = { text: queue, to: { query: { at: place.name, queue } } }
+  const link = { text: queue, to: { query: { at: location.name, queue } } }
   return {
     key: queue,
     cells: [
@@ -131,32 +129,20 @@ function queueRow(
       served,
     ],
     note: notes.length > 0 ? notes : undefined,
-    actions: [pauseAction(place, one)],
+    actions: [pauseAction(location, one)],
   }
-}
-
-function deadActions({ name: at }: Place, queue: string): readonly ViewAction[] {
-  const common = { given: { at, queue }, about: queue }
-  return [
-    { ...common, name: 'retry-dead', label: 'Retry all dead jobs', confirm: 'Run them all again' },
-    {
-      ...common,
-      name: 'delete-dead',
-      label: 'Delete all dead jobs',
-      confirm: 'Delete them for good',
-    },
-  ]
 }
 
 /** There are none while nothing waits and nothing gets done. */
 function charts(samples: readonly Sample[], queues: readonly ShownQueue[]): readonly ViewBlock[] {
-  const sums = (key: 'waiting' | 'rate'): number[] =>
-    samples.map((sample) =>
-      queues.reduce((sum, { queue }) => sum + (sample.queues.get(queue)?.[key] ?? 0), 0),
+  const points = withGaps(samples)
+  const sums = (key: 'waiting' | 'rate'): (number | null)[] =>
+    points.map(({ queues: sampled }) =>
+      sampled ? queues.reduce((sum, { queue }) => sum + (sampled.get(queue)?.[key] ?? 0), 0) : null,
     )
   const [waiting, rate] = [sums('waiting'), sums('rate')]
   if (![...waiting, ...rate].some(Boolean)) return []
-  const x = samples.length < 2 ? [] : samples.map(({ atMs }) => Math.round(atMs))
+  const x = samples.length < 2 ? [] : points.map(({ atMs }) => Math.round(atMs))
   const common = {
     kind: 'chart',
     axis: 'time',
@@ -165,90 +151,7 @@ function charts(samples: readonly Sample[], queues: readonly ShownQueue[]): read
     empty: 'The line begins in a moment.',
   } as const
   return [
-    { ...common, id: 'backlog', title: 'Backlog', series: [{ name: 'waiting jobs', y: waiting }] },
-    { ...common, id: 'rate', title: 'Rate', series: [{ name: 'done a second', y: rate }] },
+    { ...common, id: 'backlog', title: 'Backlog', series: [{ name: 'Waiting jobs', y: waiting }] },
+    { ...common, id: 'rate', title: 'Rate', series: [{ name: 'Done per second', y: rate }] },
   ]
-}
-
-async function listBlock(
-  store: StoreWatch,
-  queues: readonly ShownQueue[],
-  { query, nameOf }: ViewRequest,
-): Promise<ViewBlock> {
-  const { place } = store
-  const { before, ...filter } = query
-  const { jobs, says = 'No job fits.' } = await (query.id
-    ? searched(store, query)
-    : listed(store, query))
-  const hasKeys = jobs.some(hasNames)
-  const pages: ViewLink[] = [
-    ...(before ? [{ label: 'Newest', to: { query: filter } }] : []),
-    ...(jobs.length > jobsMax
-      ? [{ label: 'Older', to: { query: { ...filter, before: jobs[jobsMax - 1]?.id } } }]
-      : []),
-  ]
-  return {
-    kind: 'table',
-    id: 'jobs',
-    title: query.id ? 'Search' : 'Newest jobs',
-    filters: [
-      { key: 'id', label: 'Key, label or id' },
-      {
-        key: 'queue',
-        label: 'Queue',
-        ...(queues.length <= choicesMax && { choices: queues.map(({ queue }) => queue) }),
-      },
-      { key: 'state', label: 'State', choices: jobStates },
-    ],
-    columns: [
-      'Job',
-      ...(hasKeys ? ['Key and labels'] : []),
-      'Queue',
-      'State',
-      'Why',
-      'Worker',
-      'Submitted',
-    ],
-    rows: jobs.slice(0, jobsMax).map((job) => ({
-      key: job.id,
-      cells: [
-        jobLink(place, job.id),
-        ...(hasKeys ? [namesCell(job, jobAddress(place, job.id))] : []),
-        job.queue,
-        stateBadge(job),
-        reasonOf(job),
-        job.worker ? nameOf(job.worker) : '',
-        { atMs: job.createdMs },
-      ],
-    })),
-    empty: says,
-    pages,
-  }
-}
-
-async function searched(store: StoreWatch, query: ViewRequest['query']): Promise<Listed> {
-  const key = JSON.stringify([query.id, query.queue, query.state, query.before])
-  const { value, says } = await store.searches.of(key, () => listed(store, query))
-  return value ?? { jobs: [], says: says === beingRead.says ? searching : says }
-}
-
-async function listed(
-  { place }: StoreWatch,
-  { queue, state, before, id }: ViewRequest['query'],
-): Promise<Listed> {
-  try {
-    if (id && jobIdPattern.test(id)) return { jobs: [await place.status(id)] }
-    const filter = {
-      search: id?.trim() || undefined,
-      queue: queue || undefined,
-      state: (state || undefined) as JobState | undefined,
-    }
-    return {
-      jobs: await place.list({ ...filter, before: before || undefined, limit: jobsMax + 1 }),
-    }
-  } catch (error) {
-    if (hasCode(error, 'JOB_UNKNOWN') || hasCode(error, 'JOB_INPUT') || hasCode(error, 'JOB_FULL'))
-      return { jobs: [], says: error.message }
-    throw error
-  }
 }

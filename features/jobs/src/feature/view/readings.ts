@@ -1,6 +1,6 @@
 // Values that may take long to read, as on a slow link. A page does not wait for them, and gets them with a later look.
 
-import { type Clock, describeError, withDeadline } from '@myelin/base'
+import { type Clock, withDeadline } from '@myelin/base'
 
 /** The latest value, or why there is none. */
 export interface Reading<Value> {
@@ -55,7 +55,7 @@ export class Readings {
         (value) => end({ value }, Infinity),
         (error) =>
           end(
-            { says: `It cannot be read: ${describeError(error)}` },
+            { says: `It cannot be read: ${error instanceof Error ? error.message : error}` },
             clock.monotonicMs() + failureMs,
           ),
       )

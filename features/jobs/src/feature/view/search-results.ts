@@ -21,10 +21,15 @@ const ageMsMax = 2 * restMsMax
 
 export class SearchResults {
   readonly #clock: Clock
-  readonly #searches = new RecentMap<string, Search>(searchesMax)
+  #searches = new RecentMap<string, Search>(searchesMax)
 
   constructor(clock: Clock) {
     this.#clock = clock
+  }
+
+  /** Call this after a change, which the next look has to show. */
+  forget(): void {
+    this.#searches = new RecentMap(searchesMax)
   }
 
   /** `key` names all conditions of the search. */

@@ -5,7 +5,7 @@ import type { Clock } from '@myelin/base'
 import type { JobStatus } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
 import { listedMax } from '../../limits.ts'
-import type { Place, ShownQueue } from './places.ts'
+import type { Location, ShownQueue } from './locations.ts'
 
 interface Pass {
   /** Where the pass goes on. Undefined at its start. */
@@ -29,14 +29,14 @@ const firstPagesMax = 4
 const pauseMsMax = 30_000
 
 export class SleepingSearch {
-  readonly #place: Place
+  readonly #location: Location
   readonly #clock: Clock
   readonly #passes = new Map<string, Pass>()
   #turn = 0
   #lookedMs = -Infinity
 
-  constructor(place: Place, clock: Clock) {
-    this.#place = place
+  constructor(location: Location, clock: Clock) {
+    this.#location = location
     this.#clock = clock
   }
 
@@ -84,10 +84,10 @@ export class SleepingSearch {
   }
 
   async #advance(queue: string, pass: Pass, count: number): Promise<void> {
-    const place = this.#place
+    const location = this.#location
     pass.turn = ++this.#turn
     const meet = async (limit: number, before?: string): Promise<readonly JobStatus[]> => {
-      const jobs = await place.list({ queue, state: 'delayed', limit, before })
+      const jobs = await location.list({ queue, state: 'delayed', limit, before })
       for (const job of jobs.filter(sleepsForMessage)) {
         pass.found.set(job.id, job)
         pass.seen.add(job.id)

@@ -4,7 +4,8 @@ import { type Clock, RecentMap } from '@myelin/base'
 import { isEnd, type JobStatus } from '../../backend.ts'
 import { AwakeSearch } from './awake-search.ts'
 import { JobWatch } from './job-watch.ts'
-import type { Place, ShownQueue } from './places.ts'
+import { LeftCards } from './left-cards.ts'
+import type { Location, ShownQueue } from './locations.ts'
 import { QueueHistory } from './queue-history.ts'
 import { Readings } from './readings.ts'
 import { SearchResults } from './search-results.ts'
@@ -13,8 +14,9 @@ import { SleepingSearch, sleepsForMessage } from './sleeping-search.ts'
 const jobsMax = 200
 
 export class StoreWatch {
-  readonly place: Place
+  readonly location: Location
   readonly history = new QueueHistory()
+  readonly leftCards = new LeftCards()
   readonly readings: Readings
   readonly searches: SearchResults
   readonly #sleeping: SleepingSearch
@@ -22,13 +24,13 @@ export class StoreWatch {
   readonly #jobs = new RecentMap<string, JobWatch>(jobsMax)
   #searching: Promise<void> | undefined
 
-  constructor(place: Place, clock: Clock) {
-    this.place = place
+  constructor(location: Location, clock: Clock) {
+    this.location = location
     this.readings = new Readings(clock)
     this.searches = new SearchResults(clock)
-    this.#sleeping = new SleepingSearch(place, clock)
+    this.#sleeping = new SleepingSearch(location, clock)
     this.#awake = new AwakeSearch({
-      place,
+      location,
       nowMs: () => clock.wallMs(),
       hasQuestion: async (job) => {
         const { value } = await (await this.job(job)).journal(job)
@@ -41,7 +43,7 @@ export class StoreWatch {
 
   /** A later job with the same idempotency key has the same id. */
   async job({ id, queue, createdMs }: JobStatus): Promise<JobWatch> {
-    const parts = await this.place.partsOf(id)
+    const parts = await this.location.partsOf(id)
     return this.#jobs.take(`${id} ${createdMs}`, () => new JobWatch({ ...parts, queue }))
   }
 
@@ -63,7 +65,7 @@ export class StoreWatch {
   /** Reads these again, since a search may have met them long ago. It leaves out those that have ended. */
   async confirm(jobs: readonly JobStatus[]): Promise<readonly JobStatus[]> {
     const reading = jobs.map(async (known) => {
-      const job = await this.place.find(known.id)
+      const job = await this.location.find(known.id)
       if (job !== undefined && sleepsForMessage(job)) return [job]
       const hasSlept = this.#sleeping.forget(known)
       if (job === undefined || isEnd(job.state)) {

@@ -1,7 +1,7 @@
 // The stores whose jobs the dashboard shows: that of the agent, the keeper of `jobs.at`, and the open brokers.
 
 import { withDeadline } from '@myelin/base'
-import { readAgentId } from '@myelin/identity'
+import { type AgentId, readAgentId } from '@myelin/identity'
 import type { JobStatus } from '../../backend.ts'
 import { hasCode, jobError } from '../../errors.ts'
 import type { JobParts } from '../../job-parts.ts'
@@ -16,11 +16,14 @@ import { isBrokerAddress } from '../names.ts'
 export type ShownQueue = Omit<QueueLoad, 'oldestAgeMs'> & { readonly oldestAgeMs?: number }
 
 /** Its calls reject at once while the store is away, since the page asks again anyway. */
-export interface Place {
+export interface Location {
   /** Names it in addresses. It is never dialled, and holds no password. */
   readonly name: string
   /** The option `at`, which may hold one. */
   readonly at: string
+  /** The agent that signs the answers. */
+  readonly signer: AgentId
+  nowMs(): number
   queues(): Promise<readonly ShownQueue[]>
   list(options: ListOptions & { readonly limit: number }): Promise<readonly JobStatus[]>
   partsOf(id: string): Promise<JobParts>
@@ -33,7 +36,7 @@ export interface Place {
 interface Store {
   readonly name: string
   readonly at: string
-  readonly queues?: Place['queues']
+  readonly queues?: Location['queues']
   /** Why it is known to be away. */
   trouble?(): string | undefined
 }
@@ -41,7 +44,7 @@ interface Store {
 const openingMs = 1500
 
 /** The usual one comes first. One that cannot be reached holds up no other. */
-export async function placesOf(jobs: Jobs, host: JobsHost): Promise<readonly Place[]> {
+export async function locationsOf(jobs: Jobs, host: JobsHost): Promise<readonly Location[]> {
   const { fabric, settings, clock } = host
   const { at: usual = fabric.id } = settings.jobs
   const isOwn = usual === fabric.id || usual === fabric.name
@@ -58,14 +61,15 @@ export async function placesOf(jobs: Jobs, host: JobsHost): Promise<readonly Pla
       at: usual,
     })
   for (const [at, { link, overview }] of brokers.byAddress) {
-    const queues: Place['queues'] = async () => {
+    const queues: Location['queues'] = async () => {
       await overview.refresh()
       if (overview.last !== undefined) return overview.last.queues
       throw new Error(link.trouble ?? `${link.broker.title} does not tell its queues`)
     }
     stores.push({ name: link.broker.title, at, queues, trouble: () => link.trouble })
   }
-  const queues: Place['queues'] = async () => jobs.own.keeper?.overview(clock.wallMs()).queues ?? []
+  const queues: Location['queues'] = async () =>
+    jobs.own.keeper?.overview(clock.wallMs()).queues ?? []
   if (jobs.own.openIfUsed() !== undefined || isOwn)
     stores.push({ name: 'this agent', at: fabric.id, queues })
   const rank = ({ at }: Store): number => Number(at !== (isOwn ? fabric.id : usual))
@@ -73,17 +77,25 @@ export async function placesOf(jobs: Jobs, host: JobsHost): Promise<readonly Pla
     .sort((a, b) => rank(a) - rank(b))
     .map((store, at) => {
       const isFirst = stores.findIndex(({ name }) => name === store.name) === at
-      return placeOf(jobs, host, isFirst ? store : { ...store, name: `${store.name} (${at + 1})` })
+      return locationOf(
+        jobs,
+        host,
+        isFirst ? store : { ...store, name: `${store.name} (${at + 1})` },
+      )
     })
 }
 
-export function placeNamed(places: readonly Place[], name: string | undefined): Place {
-  const place = name === undefined ? places[0] : places.find((one) => one.name === name)
-  if (place !== undefined) return place
+export function locationNamed(locations: readonly Location[], name: string | undefined): Location {
+  const location = name === undefined ? locations[0] : locations.find((one) => one.name === name)
+  if (location !== undefined) return location
   throw jobError('JOB_INPUT', `this agent has no jobs at "${name}" now`)
 }
 
-function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }: Store): Place {
+function locationOf(
+  jobs: Jobs,
+  { clock, fabric }: JobsHost,
+  { name, at, queues, trouble }: Store,
+): Location {
   const retrier = new Retrier(clock)
   const ask = async <Value>(call: (backend: ManagedBackend) => Promise<Value>): Promise<Value> => {
     const away = trouble?.()
@@ -95,13 +107,15 @@ function placeOf(jobs: Jobs, { clock }: JobsHost, { name, at, queues, trouble }:
     }
     return await retrier.call(backend, () => call(backend).catch(final), {})
   }
-  const status: Place['status'] = async (id) => {
+  const status: Location['status'] = async (id) => {
     checkId(id)
     return await ask((backend) => backend.status(id))
   }
   return {
     name,
     at,
+    signer: fabric.id,
+    nowMs: () => clock.wallMs(),
     queues: () => ask<readonly ShownQueue[]>(queues ?? ((backend) => backend.operations.queues())),
     partsOf: (id) => jobs.partsOf(id, { at }),
     list: async (options) => {
