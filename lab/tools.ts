@@ -37,6 +37,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/bench/datagram-batches.ts',
       summary: 'count datagrams per second with and without batched calls',
     },
+    'dashboard-search': {
+      file: 'lab/bench/dashboard-search.ts',
+      summary: 'time searches on the dashboard among 100,000 jobs',
+    },
     'idle-heap': {
       file: 'lab/bench/idle-heap.ts',
       summary: 'list what an idle session keeps on the heap',

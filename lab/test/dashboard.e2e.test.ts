@@ -24,7 +24,7 @@ import type { NodeAgent } from '@myelin/node'
 import { shares } from '@myelin/shares/feature'
 import type { Page } from 'playwright-core'
 
-const bytesMax = 300_000
+const bytesMax = 100_000
 /** A view is measured for so long after it has appeared, with its updates. */
 const watchMs = 5000
 const server = await sharedServer(redis)
