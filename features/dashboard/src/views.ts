@@ -1,13 +1,13 @@
 // The views that the agent and its features supply: which are in use, their pages, what they need of the person, and their actions.
 
-import { type Clock, withDeadline } from '@myelin/base'
+import { type Clock, describeError, withDeadline } from '@myelin/base'
 import {
   type DashboardView,
   parameterFault,
+  plainReason,
   type ViewNeeds,
   type ViewRequest,
 } from '@myelin/feature'
-import { parseAgentId } from '@myelin/identity'
 import type { Parts } from './feed.ts'
 import { needsBytesMax } from './limits.ts'
 import { splitPage } from './page-parts.ts'
@@ -66,9 +66,7 @@ export class Views {
         const card = { key: 'unreadable', kind: 'Unknown', tone: 'warning' } as const
         const says = `${title} cannot be read, so something may wait there`
         return {
-          cards: [
-            { ...card, title: says, text: error instanceof Error ? error.message : String(error) },
-          ],
+          cards: [{ ...card, title: says, text: plainReason(describeError(error), nameOf) }],
         }
       })
       return { name, title, ...needs }
@@ -93,7 +91,7 @@ export class Views {
     try {
       return await view.act(action, given)
     } catch (error) {
-      if (error instanceof Error) error.message = withNames(error.message, this.#nameOf())
+      if (error instanceof Error) error.message = plainReason(error.message, this.#nameOf())
       throw error
     } finally {
       this.#looks.delete(`needs of ${name}`)
@@ -136,14 +134,6 @@ export class Views {
   #nameOf(): ViewRequest['nameOf'] {
     return this.#sources.names?.() ?? String
   }
-}
-
-/** An id stays in a command, which may need it. */
-function withNames(text: string, nameOf: ViewRequest['nameOf']): string {
-  return text.replace(/(?<!myelin [\w -]*)\b12D3KooW\w+/g, (word) => {
-    const id = parseAgentId(word)
-    return id.ok ? nameOf(id.value) : word
-  })
 }
 
 function countOf({ cards, more = [] }: ViewNeeds): number {

@@ -17,7 +17,6 @@ interface ButtonProps<Value> {
   readonly about?: string
   readonly confirm?: string | undefined
   readonly kind?: ViewAction['kind']
-  readonly isPrimary?: boolean
 }
 
 /**
@@ -25,7 +24,7 @@ interface ButtonProps<Value> {
  * above the page, so it moves nothing, and it closes when what it would confirm changes.
  */
 export function Button<Value>(props: ButtonProps<Value>): VNode {
-  const { deed, label, about, confirm, kind = props.isPrimary ? 'primary' : 'plain' } = props
+  const { deed, label, about, confirm, kind = 'plain' } = props
   const report = useContext(ReportOutcome)
   const id = useId()
   const meaning = JSON.stringify([deed.about, deed.call, label, confirm])
