@@ -32,7 +32,7 @@ function shown(child: unknown): unknown {
   return typeof child === 'string' ? showHidden(child) : child
 }
 
-/** The keyboard stays where it is, or goes to the heading if its element has left the page. */
+/** The keyboard stays where it is, or goes to the heading if its element has left the page or is in an answered card. */
 function draw(): void {
   const focused = document.activeElement
   drawGuarded(() => render(<App />, document.body))
@@ -41,7 +41,8 @@ function draw(): void {
     isNewView = false
     scrollTo(0, 0)
     heading.focus({ preventScroll: true })
-  } else if (focused instanceof HTMLElement && focused !== document.activeElement)
+  } else if (focused?.closest('[inert]')) heading?.focus({ preventScroll: true })
+  else if (focused instanceof HTMLElement && focused !== document.activeElement)
     (focused.isConnected ? focused : heading)?.focus({ preventScroll: true })
 }
 

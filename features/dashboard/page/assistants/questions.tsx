@@ -2,7 +2,6 @@
 
 import type { Need, SentLetter } from '@myelin/assistants'
 import type { VNode } from 'preact'
-import { useLayoutEffect } from 'preact/hooks'
 import { Panel } from '../blocks/block.tsx'
 import { Card } from '../blocks/card.tsx'
 import { Cards, useCardSlots } from '../blocks/cards.tsx'
@@ -21,11 +20,6 @@ const kinds: Record<Need['kind'], { title: string; allow: string; refuse: string
 export function Questions({ title }: { readonly title: string }): VNode | null {
   const needs = (state.news.needs ?? []).filter(({ id }) => !state.settled.has(id))
   const slots = useCardSlots(needs, ({ id }) => id)
-  // An answered card stays in place, but cannot keep the focus.
-  useLayoutEffect(() => {
-    if (document.activeElement?.closest('[inert]'))
-      document.querySelector<HTMLElement>('main h1')?.focus({ preventScroll: true })
-  })
   if (slots.length === 0) return null
   return (
     <Panel title={title} isBare>
