@@ -9,7 +9,8 @@ import { counted, nameOf } from '../words.ts'
 import { layOut, type Place } from './force-layout.ts'
 
 const width = 420
-const height = 260
+const heights = { few: 130, many: 260 }
+const fewAgentsMax = 4
 const margin = 32
 /** More names than this would cover each other. */
 const namesMax = 24
@@ -32,6 +33,8 @@ function pictureOf({ agents, links, agentCount, linkCount }: MeshGraph): VNode {
     links,
   )
   lastPlaces = new Map(agents.map(({ id }, at) => [id, places[at]]))
+  const size = agents.length <= fewAgentsMax ? 'few' : 'many'
+  const height = heights[size]
   const pointOf = (at: number): Place => ({
     x: margin + (places[at]?.x ?? 0) * (width - 2 * margin),
     y: margin + (places[at]?.y ?? 0) * (height - 2 * margin),
@@ -41,7 +44,7 @@ function pictureOf({ agents, links, agentCount, linkCount }: MeshGraph): VNode {
   const title = `${counted(agentCount, 'agent')}, ${counted(linkCount, 'session')}${drawn}`
   return (
     <Panel title="Mesh" isHalf>
-      <svg class="mesh" viewBox={`0 0 ${width} ${height}`} role="img" aria-label={title}>
+      <svg class={`mesh ${size}`} viewBox={`0 0 ${width} ${height}`} role="img" aria-label={title}>
         <path
           d={links
             .map(
