@@ -93,15 +93,22 @@ test('a changed program shows its difference and its rights', inChromium, async 
   assert.match(String(await page.evaluate(font)), /monospace/)
 })
 
-test('a withdrawn experiment asks for no approval', inChromium, async (t) => {
-  const { page, offer } = await scene(t)
-  const withdraw = await offer(programOf('rate = 1\n'))
-  await page.getByRole('button', { name: 'Approve' }).waitFor()
-  withdraw()
-  await page.getByText('Nothing needs you').waitFor({ timeout: 10_000 })
-  await goTo(page, 'Site')
-  await page.getByText('not on offer').waitFor()
-})
+test(
+  'an experiment counts once, and asks for no approval when it is withdrawn',
+  inChromium,
+  async (t) => {
+    const { page, offer } = await scene(t)
+    const withdraw = await offer(programOf('rate = 1\n'))
+    await page.getByRole('button', { name: 'Approve' }).waitFor()
+    // The health report, which warns of the same program, is read every two seconds.
+    await page.waitForTimeout(3000)
+    assert.equal(await page.getByRole('heading', { level: 1 }).innerText(), 'Needs you (1)')
+    withdraw()
+    await page.getByText('Nothing needs you').waitFor({ timeout: 10_000 })
+    await goTo(page, 'Site')
+    await page.getByText('not on offer').waitFor()
+  },
+)
 
 test('a site says why its program has failed, also after the experiment', inChromium, async (t) => {
   const { page, site, offer } = await scene(t)

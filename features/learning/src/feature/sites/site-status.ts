@@ -102,13 +102,16 @@ export async function siteHealth(site: Site): Promise<HealthLine[]> {
       ...coordinators.flatMap(({ agent, problem }) =>
         problem === undefined ? [] : `the site cannot reach its coordinator ${agent}`,
       ),
-      ...experiments.flatMap(({ name, state }) =>
-        state === 'approval' ? `an experiment waits for the approval of ${name}` : [],
-      ),
     ]
+    const approvals = experiments.flatMap(({ name, state }) =>
+      state === 'approval' ? `an experiment waits for the approval of ${name}` : [],
+    )
     const lines = [
       ...problems.map((says) => ({ check: 'site', state: 'fault', says, mend: hint }) as const),
       ...warnings.map((says) => ({ check: 'site', state: 'warning', says, mend: hint }) as const),
+      ...approvals.map(
+        (says) => ({ check: 'programs', state: 'warning', says, mend: hint }) as const,
+      ),
     ]
     const says = `the site has ${programs.length} programs, of which ${waiting} wait for approval`
     return [...lines, { check: 'programs', state: 'ok', says, figures: { waiting } }]

@@ -52,7 +52,7 @@ export function siteView(site: Site): DashboardView {
           ? cardOf(one, listingsOf(all[at]!, all), nameOf)
           : [],
       )
-      return { cards }
+      return { cards, checks: ['programs'] }
     },
     act: async (action, { name, digest }) => {
       const state = action === 'approve' ? 'approved' : action === 'reject' ? 'rejected' : undefined
