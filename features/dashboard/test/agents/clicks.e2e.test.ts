@@ -174,13 +174,16 @@ test('a confirmation moves no button, so "Reject" keeps its click', inChromium, 
     await page.setViewportSize({ width, height: 800 })
     const reject = await aimAt(button(page, 'Reject'))
     const box = await button(page, 'Reject').boundingBox()
-    await button(page, 'Approve').dblclick()
+    await button(page, 'Approve').click()
     await button(page, 'Run it').waitFor()
     assert.deepEqual(await button(page, 'Reject').boundingBox(), box)
     await reject()
     await eventually(() => done.length > 0)
     assert.deepEqual(done.splice(0), ['reject card'])
   }
+  await button(page, 'Approve').dblclick()
+  await sleep(arrivalMs)
+  assert.deepEqual(done, [], 'a double click confirms nothing')
 })
 
 test(
