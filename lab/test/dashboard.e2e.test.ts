@@ -53,7 +53,12 @@ async function visit(t: TestContext, machine: Machine, views: Views, { isJudged 
   for (const [name, [address, shows]] of Object.entries(views)) {
     bytes = 0
     await page.evaluate(`location.hash = ${JSON.stringify(address)}`)
-    await page.getByRole('main').getByText(shows).first().waitFor({ timeout: 60_000 })
+    await page
+      .getByRole('main')
+      .getByText(shows)
+      .filter({ visible: true })
+      .first()
+      .waitFor({ timeout: 60_000 })
     await sleep(watchMs)
     t.diagnostic(`${name}: ${Math.ceil(bytes / 1000)} kB`)
     if (bytes === 0 || bytes > bytesMax) faults.push(`${name} has transferred ${bytes} bytes`)
