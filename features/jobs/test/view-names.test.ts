@@ -25,7 +25,7 @@ test('a search lists the jobs with all its words, and their keys lead to them', 
   const plain = await jobs.submit('other')
   const found = async (query: object) =>
     (await block('jobs', [], query)).rows.map(({ key }: Loose) => key)
-  for (const id of ['4711', ' North order ', order.id, `…${order.id.slice(-8)}`])
+  for (const id of ['4711', 'q order-4711', ' North order ', order.id, `…${order.id.slice(-8)}`])
     assert.deepEqual(await found({ id }), [order.id], id)
   for (const query of [{ id: '471' }, { id: '4711', match: 'parts' }])
     assert.deepEqual(await found(query), [longer.id, order.id])

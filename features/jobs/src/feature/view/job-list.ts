@@ -71,9 +71,9 @@ export function listBlock(
   listed: Listed,
   { query, nameOf }: ViewRequest,
 ): ViewBlock {
-  const { jobs, next, isByParts, says = 'No job fits.' } = listed
+  const { jobs, next, match, says = 'No job fits.' } = listed
   const { before, ...rest } = query
-  const filter = { ...rest, ...(isByParts && { match: 'parts' }) }
+  const filter = { ...rest, match }
   const hasKeys = jobs.some(hasNames)
   const rowOf = (job: JobStatus): ViewRow => ({
     key: job.id,
@@ -118,16 +118,13 @@ function bulkNamesOf({ state }: JobStatus): readonly string[] {
   return state === 'done' ? ['delete-jobs'] : ['retry-jobs', 'delete-jobs']
 }
 
-function noteOn(
-  { jobs, isByParts, hasHiddenChildren }: Listed,
-  query: Query,
-): Phrase[] | undefined {
+function noteOn({ jobs, match, hasHiddenChildren }: Listed, query: Query): Phrase[] | undefined {
   const link = (text: string, more: Query): Phrase => ({
     text,
     to: { query: { ...query, ...more } },
   })
   if (hasHiddenChildren) return ['Children are hidden. ', link('Show them', { children: 'shown' })]
-  if (!query.id || isByParts || jobs.length === 0) return undefined
+  if (match === undefined || match === 'parts' || jobs.length === 0) return undefined
   return ['These match whole words. ', link('Match parts of words too', { match: 'parts' })]
 }
 

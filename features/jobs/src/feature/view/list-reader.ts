@@ -5,6 +5,7 @@ import type { JobState, JobStatus } from '../../backend.ts'
 import { hasCode } from '../../errors.ts'
 import { nameTest } from '../../job-names.ts'
 import { jobIdPattern } from '../../job-rules.ts'
+import { queuePattern } from '../../options.ts'
 import { beingRead } from './readings.ts'
 import type { StoreWatch } from './store-watch.ts'
 
@@ -14,8 +15,8 @@ export interface Listed {
   readonly jobs: readonly JobStatus[]
   /** The id behind which the next page begins, if there may be one. */
   readonly next?: string | undefined
-  /** Whether the search has matched parts of words. */
-  readonly isByParts?: boolean
+  /** How the search has matched. The query `match` keeps that for further pages. */
+  readonly match?: 'words' | 'title' | 'parts'
   readonly hasHiddenChildren?: boolean
   /** Why there are none. */
   readonly says?: string | undefined
@@ -54,16 +55,24 @@ function hidesChildren(query: Query): boolean {
   return query.children ? query.children === 'hidden' : hidesChildrenByDefault(query)
 }
 
-/** Whole words come first, or `471` would be lost among all that contain it. */
+/** Whole words and titles come first, or `order-17` would be lost among all keys that contain it. */
 async function findJobs(store: StoreWatch, query: Query): Promise<Listed> {
   const text = query.id?.trim() || undefined
   try {
     if (text && jobIdPattern.test(text)) return { jobs: [await store.location.status(text)] }
-    if (text === undefined || query.match !== 'parts') {
-      const listed = await readPage(store, query, text)
-      if (text === undefined || query.before || listed.jobs.length > 0) return listed
+    if (text === undefined) return await readPage(store, query, undefined)
+    const [, queue = '', rest] = /^(\S+)\s+(.+)$/s.exec(text) ?? []
+    const isTitle = queuePattern.test(queue) && queue === (query.queue || queue)
+    const exact = [
+      { match: 'words', filter: query, search: text } as const,
+      ...(isTitle ? [{ match: 'title', filter: { ...query, queue }, search: rest } as const] : []),
+    ]
+    for (const { match, filter, search } of exact) {
+      if (match !== (query.match || match)) continue
+      const listed = await readPage(store, filter, search)
+      if (query.match || listed.jobs.length > 0) return { ...listed, match }
     }
-    return { ...(await readPage(store, query, `*${text}*`)), isByParts: true }
+    return { ...(await readPage(store, query, `*${text}*`)), match: 'parts' }
   } catch (error) {
     if (hasCode(error, 'JOB_UNKNOWN') || hasCode(error, 'JOB_INPUT') || hasCode(error, 'JOB_FULL'))
       return { jobs: [], says: error.message }
