@@ -9,7 +9,7 @@ const path = process.argv[2] ?? 'docs/dashboard-training.png'
 await using opened = new AsyncDisposableStack()
 const scene = { after: (end: () => unknown) => opened.defer(async () => void (await end())) }
 
-const page = await (await openBrowser(scene)).newPage({ viewport: { width: 1280, height: 732 } })
+const page = await (await openBrowser(scene)).newPage({ viewport: { width: 1280, height: 880 } })
 const machine = await openMachine(scene)
 const training = await startTraining(scene, { rounds: 30, heldRound: 19, slowMs: 2400 })
 await page.goto(await trainingLink(machine, training))
