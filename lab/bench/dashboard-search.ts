@@ -19,7 +19,7 @@ const rounds = 3
 const searches = [
   ['a whole word', '4711', 'order-4711 '],
   ['a title', 'research order-17', 'order-17 '],
-  ['a part of a key', 'rder-471', 'order-471'],
+  ['a part of a key', 'rder-4711', 'order-47110 '],
   ['a part that all jobs have', 'ord', `order-${jobCount - 1} `],
   ['nothing', 'nowhere 99', 'No job fits'],
 ] as const
