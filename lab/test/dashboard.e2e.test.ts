@@ -168,7 +168,7 @@ test(
     const link = await trainingLink(machine, await startTraining(t, { rounds: 12, heldRound: 8 }))
     await visit(t, machine, {
       ...jobs,
-      training: [link.slice(link.indexOf('/training/')), /slow site|is overdue/],
+      training: [link.slice(link.indexOf('/training/')), 'slow site'],
       machines: ['/machines', '198 sessions'],
       machine: [`/machines/${peers.at(-1)?.id}`, 'Connect now'],
       shares: ['/shares', 'ollama'],
