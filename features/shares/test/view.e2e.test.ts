@@ -142,9 +142,9 @@ test('the keyboard alone leads to who may use a share, in two steps', {
   assert.deepEqual(
     rows.map((row) => row.replaceAll(/\s+/g, ' ')),
     [
-      'machine-1 yes It is named. connected',
-      'machine-3 yes It has the role worker. connected',
-      'machine-6 yes It has the role worker. not connected',
+      'machine-1 Yes It is named. connected',
+      'machine-3 Yes It has the role worker. connected',
+      'machine-6 Yes It has the role worker. not connected',
     ],
   )
 })

@@ -28,7 +28,7 @@ test(
       .getByText(new RegExp(`^${slowSite} is the slow site: .* of work per round`))
       .waitFor()
     const awaited = page.getByRole('row').filter({ hasText: 'the round waits for it' })
-    assert.match(await awaited.innerText(), new RegExp(`${slowSite}[^]*slow[^]*training`))
+    assert.match(await awaited.innerText(), new RegExp(`${slowSite}[^]*Slow[^]*Training`))
     assert.equal(await page.getByRole('row').filter({ hasText: 'slow' }).count(), 1)
     assert.equal(await page.getByRole('row').filter({ hasText: 'waiting' }).count(), 3)
     await page.getByText('3 of 6').waitFor()
