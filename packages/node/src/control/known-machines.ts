@@ -46,8 +46,7 @@ export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = [])
       id,
       name: knownName(agent, id) || session?.peer.name || (found.get(id)?.name ?? ''),
       session,
-      isSilent:
-        session !== undefined && session.unansweredMs > Math.max(answerMs, session.outageMs),
+      isSilent: session !== undefined && session.unansweredMs > answerMs,
       heardMs: session ? contacts.heardIn(session) : (contact.heardMs ?? memory.get(id)?.endedMs),
       version: contacts.versionOf(id),
       address: address && redactAddresses(address),

@@ -13,8 +13,9 @@ import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certifi
 import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine'
 import { type AgentId, AgentKeys, MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } from '@myelin/node'
-import { eventually, freePort } from '@myelin/testkit'
-import { coreOf } from '../../src/control/known-machines.ts'
+import { eventually, freePort, VirtualClock } from '@myelin/testkit'
+import { coreOf, knownMachines } from '../../src/control/known-machines.ts'
+import { TripProbes } from '../../src/daemon/machines/trip-probes.ts'
 
 const column = { state: 0, contact: 2, path: 3, expiry: 7, roles: 6, note: 8 }
 const trust = (agent: NodeAgent, peer: AgentId, name: string) =>
@@ -34,6 +35,33 @@ async function boot(t: TestContext, name: string, options: CreateAgentOptions = 
   t.after(() => agent.close({ drainMs: 0 }))
   return agent
 }
+
+test('a look at the machines wakes no session', async (t) => {
+  const [ann, bob] = [await boot(t, 'ann', { listen: loopback }), await boot(t, 'bob')]
+  await bob.join(await ann.invite())
+  const session = coreOf(ann).fabric.sessions().get(bob.id) ?? assert.fail()
+  await eventually(() => {
+    Object(session).rest()
+    return session.isResting
+  })
+  assert.equal(knownMachines(ann).length, 1)
+  assert.equal(session.isResting, true)
+})
+
+test('every quiet session of a page gets its ping, also if the looks are slow', async () => {
+  const clock = new VirtualClock()
+  const probes = new TripProbes(clock)
+  const pinged = new Set<number>()
+  const rows = Array.from({ length: 50 }, (_, at) => {
+    const ping = async () => void pinged.add(at)
+    return { session: { isOpen: true, unansweredMs: 0, heardMs: -10_000, ping } as never }
+  })
+  for (let look = 0; look < 5; look += 1) {
+    probes.refresh(rows)
+    await clock.advance(2000)
+  }
+  assert.equal(pinged.size, 50)
+})
 
 test('a direct peer has its round trip, version and roles, and the traffic of all its sessions', async (t) => {
   const ann = await boot(t, 'ann', { listen: loopback })

@@ -23,10 +23,12 @@ export class TripProbes {
     const nowMs = this.#clock.monotonicMs()
     const isQuiet = ({ isPadded, unansweredMs, heardMs }: Session) =>
       !isPadded && unansweredMs === 0 && nowMs - heardMs > quietMs
-    const isDue = (session: Session) =>
-      nowMs - (this.#pingedMs.get(session) ?? -Infinity) > pauseMs || isQuiet(session)
+    const waitedMs = (session: Session): number =>
+      nowMs - (this.#pingedMs.get(session) ?? -pauseMs - 1)
+    const isDue = (session: Session) => waitedMs(session) > pauseMs || isQuiet(session)
     const open = shown.flatMap(({ session }) => (session?.isOpen ? session : []))
-    for (const session of open.filter(isDue).slice(0, pingsPerLookMax)) {
+    const due = open.filter(isDue).sort((one, other) => waitedMs(other) - waitedMs(one))
+    for (const session of due.slice(0, pingsPerLookMax)) {
       this.#pingedMs.set(session, nowMs)
       session.ping().catch(() => {})
     }
