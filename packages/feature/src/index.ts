@@ -96,7 +96,7 @@ export {
 export { forwardTo } from './forward.ts'
 export { givenName } from './given-name.ts'
 export type { FeatureHome, FeatureHost, FeatureJudge, IsolatedCalls, Isolation } from './host.ts'
-export { plainReason } from './plain-reason.ts'
+export { plainReason, withNames } from './plain-reason.ts'
 export type { DoorMethods, DoorReading, ProgramDoor } from './program-door.ts'
 export { agentIdForm } from './settings/agent-id-form.ts'
 export {

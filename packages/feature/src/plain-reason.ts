@@ -10,7 +10,10 @@ const agentId = /(?<![\w/]|\bmyelin [a-z -]*)12D3KooW[1-9A-HJ-NP-Za-km-z]{44}\b/
 
 /** Leaves out the codes of errors and the secrets in addresses, and puts names in place of agent ids. */
 export function plainReason(text: string, nameOf: (agent: AgentId) => string): string {
-  return redactUrls(text)
-    .replaceAll(errorCode, '')
-    .replaceAll(agentId, (id) => nameOf(id as AgentId))
+  return withNames(text.replaceAll(errorCode, ''), nameOf)
+}
+
+/** The same for the words of a program, whose codes stay. */
+export function withNames(text: string, nameOf: (agent: AgentId) => string): string {
+  return redactUrls(text).replaceAll(agentId, (id) => nameOf(id as AgentId))
 }

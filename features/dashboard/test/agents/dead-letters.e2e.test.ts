@@ -22,7 +22,7 @@ test(
     await using shop = await createAgent({ name: 'shop' })
     await shop.join(await machine.agent.invite())
     machine.agent.handle('json', () => {
-      throw new Refusal(`<b>${shop.id}</b> has no credit`)
+      throw new Refusal(`NO_CREDIT: <b>${shop.id}</b> has no credit`)
     })
     const sending = shop.mail.send(
       machine.agent.id,
@@ -33,7 +33,9 @@ test(
     await assert.rejects(sending, ({ message }) => !message.includes('credit'))
     const page = await openDashboard(await openBrowser(t), machine)
     const card = page.getByRole('article', { name: /Dead letter 1 from shop/i })
-    await card.getByText('the handler has refused it: <b>shop</b> has no credit').waitFor()
+    await card
+      .getByText('the handler has refused it: NO_CREDIT: <b>shop</b> has no credit')
+      .waitFor()
     await card.getByText('18 B').waitFor()
     assert.equal(await card.locator('pre').innerText(), "{ tea: '<i>2</i>' }")
   },

@@ -3,7 +3,7 @@
 import { inspect } from 'node:util'
 import { hexEncode } from '@myelin/base'
 import { type DeadLetter, isCancelledLetter, type Mail } from '@myelin/fabric'
-import { plainReason, type ViewRequest } from '@myelin/feature'
+import { plainReason, type ViewRequest, withNames } from '@myelin/feature'
 import { isFeatureType, type MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 
@@ -37,7 +37,7 @@ export function showDeadLetter(
   { types, nameOf }: { readonly types: MessageTypes } & Pick<ViewRequest, 'nameOf'>,
 ): ShownDeadLetter {
   const { number, side, peer, atMs, reason, detail, mail } = letter
-  const words = [reasonWords.get(reason) ?? reason, ...(detail ? [detail] : [])].join(': ')
+  const words = plainReason(reasonWords.get(reason) ?? reason, nameOf)
   return {
     number,
     side,
@@ -46,7 +46,7 @@ export function showDeadLetter(
     name: nameOf(peer),
     type: mail.type,
     bytes: mail.payload.length,
-    reason: plainReason(words, nameOf),
+    reason: detail ? `${words}: ${withNames(detail, nameOf)}` : words,
     isCancelled: isCancelledLetter(letter),
     ...(!isFeatureType(types, mail.type) && { content: contentOf(types, mail) }),
   }
