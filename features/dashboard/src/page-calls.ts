@@ -16,7 +16,8 @@ interface CallParts {
 type Given = Readonly<Record<string, unknown>>
 
 const readingCalls: readonly string[] = ['overview', 'thread']
-const recordedLengthMax = 500
+/** It holds the jobs of a page, and fits in an entry of the audit log. */
+const recordedLengthMax = 8000
 
 /** With a required audit log, nothing is done that the log does not have. */
 export async function pageCall(
@@ -81,5 +82,8 @@ function textOf(value: unknown): string {
 }
 
 function recorded(text: string): string {
-  return text.slice(0, recordedLengthMax).toWellFormed()
+  const rest = text.length - recordedLengthMax
+  return (
+    text.slice(0, recordedLengthMax).toWellFormed() + (rest > 0 ? ` (${rest} more characters)` : '')
+  )
 }
