@@ -53,5 +53,6 @@ export function isOnCard(
   needs: readonly (Pick<ViewNeeds, 'checks'> & { readonly name: string })[],
 ): boolean {
   if (about === 'mail' && check === 'dead-letters') return true
+  if (about === 'assistants' && check === 'held-letters') return true
   return needs.some(({ name, checks }) => name === about && checks?.includes(check))
 }

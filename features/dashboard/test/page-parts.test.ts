@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { ViewPage } from '@myelin/feature'
-import { joinPage, splitPage } from '../src/page-parts.ts'
+import { isOnCard, joinPage, splitPage } from '../src/page-parts.ts'
 
 function pageWith(...keys: string[]): ViewPage {
   const rows = keys.map((key, at) => ({ key, cells: [key === 'a' ? at : key] }))
@@ -22,4 +22,11 @@ test('a new row leaves the parts of the others as they are', () => {
     (name) => JSON.stringify(after[name]) !== JSON.stringify(before[name]),
   )
   assert.deepEqual(changed, ['page:w', 'page:a'])
+})
+
+test('a letter that waits for a decision has a card, and one that is late has none', () => {
+  const onCard = ['held-letters', 'letters'].map((check) =>
+    isOnCard({ about: 'assistants', check }, []),
+  )
+  assert.deepEqual(onCard, [true, false])
 })

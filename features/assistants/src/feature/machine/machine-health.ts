@@ -15,7 +15,11 @@ export function machineLines({ letters, aside }: MachineDatabase, nowMs: number)
   const warn = (check: string, says: string, mend: string) =>
     lines.push({ check, state: 'warning', says, mend })
   if (held > 0)
-    warn('letters', `letters that wait for your decision: ${held}`, 'decide in: myelin dashboard')
+    warn(
+      'held-letters',
+      `letters that wait for your decision: ${held}`,
+      'decide in: myelin dashboard',
+    )
   if (late > 0)
     warn(
       'letters',
