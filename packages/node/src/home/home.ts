@@ -65,7 +65,7 @@ export async function openHome(options: HomeOptions): Promise<Home> {
   const { keys, isNew, close: releaseKeys } = found
   opened.defer(releaseKeys)
   const version = isNew ? homeVersion : stored
-  // If this fails, `migrateHome` tries again and reports it.
+  // If this fails, the home keeps its stored version, and an agent that reads that tries again.
   await (version > stored ? writeHomeVersion(store) : migrateOwnFiles(store, version)).catch(
     () => {},
   )
