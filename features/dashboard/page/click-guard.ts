@@ -34,7 +34,7 @@ function hasMoved(from: DOMRect, to: DOMRect): boolean {
   )
 }
 
-function guard(button: HTMLElement): void {
+export function guard(button: HTMLElement): void {
   button.toggleAttribute('data-guarded', true)
   clearTimeout(timers.get(button))
   timers.set(

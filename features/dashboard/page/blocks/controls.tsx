@@ -4,6 +4,7 @@ import type { ViewAction } from '@myelin/feature'
 import type { ComponentChildren, VNode } from 'preact'
 import { useContext, useId } from 'preact/hooks'
 import { hrefOf } from '../address.ts'
+import { guard } from '../click-guard.ts'
 import { ButtonLabel } from '../icons.tsx'
 import { act, type Deed, state } from '../store.ts'
 import { ReportOutcome } from './cards.tsx'
@@ -51,7 +52,16 @@ export function Button<Value>(props: ButtonProps<Value>): VNode {
         popovertargetaction="show"
         {...propsFor(label)}
       />
-      <div key={meaning} id={id} class="confirmation" popover="auto">
+      <div
+        key={meaning}
+        id={id}
+        class="confirmation"
+        popover="auto"
+        // At the edge of the window it may open under the pointer, and would get the second click of a double one.
+        onBeforeToggle={({ currentTarget }) =>
+          guard(currentTarget.firstElementChild as HTMLElement)
+        }
+      >
         <button
           type="button"
           class={kind === 'destructive' ? kind : 'primary'}

@@ -196,12 +196,15 @@ test(
     const count = async (state: 'dead' | 'waiting') => (await jobs.list({ state })).length
     const view = '/jobs?queue=mail&state=dead&id=north'
     const page = await openDashboard(await openBrowser(t), machine, { view })
-    await button(page, /^Delete.* dead jobs/).click()
+    await button(page, /^Delete.* dead jobs/).dblclick()
     const confirmation = button(page, /^Delete .*for good/)
+    await sleep(arrivalMs)
+    assert.equal(await count('dead'), 8, 'a double click confirms nothing')
     const label = await confirmation.textContent()
     await confirmation.click()
     await eventually(async () => (await count('dead')) < 8)
     assert.deepEqual([await count('dead'), label], [6, 'Delete 2 jobs for good'])
+    await page.waitForURL(/match=words/)
 
     await page.getByRole('searchbox').fill('south-5')
     await page.keyboard.press('Enter')
