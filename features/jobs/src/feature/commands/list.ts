@@ -56,7 +56,9 @@ export const jobList = defineCommand({
       calls.call('job-list', { queue, state, before, limit, at, ...query }, signal),
     )
     const { length } = found.jobs
-    if (length === 0 && !output.isJson) output.note('there are no such jobs')
+    const isWhole = options.search !== undefined && !options.search.includes('*')
+    const hint = isWhole ? "; for parts of words, put the search between two stars: '*471*'" : ''
+    if (length === 0 && !output.isJson) output.note(`there are no such jobs${hint}`)
     else output.result(found, () => listLines(found.jobs, output))
     if (length === limit && !output.isJson)
       output.note(`there may be older ones; add --before ${found.jobs.at(-1)?.id}`)

@@ -124,14 +124,15 @@ function noteOn({ jobs, match, hasHiddenChildren }: Listed, query: Query): Phras
     to: { query: { ...query, ...more } },
   })
   if (hasHiddenChildren) return ['Children are hidden. ', link('Show them', { children: 'shown' })]
-  if (match === undefined || match === 'parts' || jobs.length === 0) return undefined
+  if (match === undefined || jobs.length === 0) return undefined
+  if (match === 'parts') return ['These match parts of words.']
   return ['These match whole words. ', link('Match parts of words too', { match: 'parts' })]
 }
 
 /** They act on the dead jobs that are listed. Only the list of all dead jobs of a queue includes its other pages. */
 export function deadActions(
   { name: at }: Location,
-  { jobs, next }: Listed,
+  { jobs, next, match }: Listed,
   { query, deadCount }: { readonly query: Query; readonly deadCount: number },
 ): readonly ViewAction[] {
   const { queue, state, id, within, children, before } = query
@@ -143,7 +144,9 @@ export function deadActions(
       ? { suffix: 'dead', count: deadCount, given: { at, queue, count: String(deadCount) } }
       : { suffix: 'jobs', count: dead.length, given: { at, items: dead.map(jobItem).join(' ') } }
   const all = suffix === 'dead' ? 'all ' : ''
-  const common = { given, about: queue || 'the list' }
+  // When its matches are gone, the search must not go on to parts of words, and list other jobs.
+  const same = match && { next: { query: { ...query, match } } }
+  const common = { given, about: queue || 'the list', ...same }
   return [
     {
       ...common,

@@ -69,12 +69,12 @@ export async function needsAt(store: StoreWatch, nameOf: NameOf): Promise<ViewNe
   const more = [
     {
       count: found.length - askingMax,
-      label: `more wait for an answer at ${location.name}`,
+      label: `more awaiting an answer at ${location.name}`,
       to: { path: ['asking'], query },
     },
     {
       count: dead.more,
-      label: `more are dead at ${location.name}`,
+      label: `more dead at ${location.name}`,
       to: { query: { ...query, state: 'dead' } },
     },
   ]
