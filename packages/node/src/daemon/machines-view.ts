@@ -61,11 +61,13 @@ async function reach(agent: NodeAgent, action: string, machine: MachineReport): 
 /** Does what `myelin trust remove` does, and says what that has left. */
 async function remove(parts: CallParts, { id, name }: MachineReport): Promise<string> {
   const outcome = await callControlMethod('trust-remove', { agent: id }, parts)
-  const { isConfigured, remaining = [], unchecked = [] } = outcome
+  const { isConfigured, ended = [], remaining = [], unchecked = [] } = outcome
   const kinds = (all: readonly { readonly kind: string }[]) =>
     [...new Set(all.map(({ kind }) => kind))].join(', ')
   return [
     `${name} is removed and blocked.`,
+    ended.length > 0 &&
+      `That has ended its part in: ${ended.map(({ kind, note }) => (note ? `${kind} (${note})` : kind)).join(', ')}.`,
     isConfigured && 'Take it out of the setting "peers", too.',
     remaining.length > 0 && `It still has a part in: ${kinds(remaining)}.`,
     unchecked.length > 0 && `These could not be checked: ${kinds(unchecked)}.`,

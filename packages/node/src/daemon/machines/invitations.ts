@@ -60,7 +60,9 @@ export class Invitations {
     const note = [
       'Send it over a channel that you trust. On the other machine, run ',
       { text: 'myelin join -', isCode: true } as const,
-      ' and paste it. It is shown for ten minutes.',
+      ' and paste it. It is shown for ten minutes. For a machine that is to work on your jobs, run ',
+      { text: 'myelin invite --role worker', isCode: true } as const,
+      ' instead.',
       isLocal
         ? ' Only agents on this machine can use it, because this agent listens on no other address.'
         : '',

@@ -137,7 +137,7 @@ export function connectActions(machine: MachineReport): ViewAction[] {
 }
 
 export function removeAction({ id, name }: MachineReport): ViewAction {
-  const confirm = `Remove and block ${name}`
+  const confirm = `Remove and block ${name}, and cancel the jobs that it has submitted`
   return {
     name: 'remove',
     given: { id },
