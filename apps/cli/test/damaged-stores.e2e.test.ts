@@ -232,13 +232,32 @@ test('backup and doctor also read keys, deeper files and the log of a cluster', 
   }
 })
 
+test('doctor names a lost or foreign identity key and a later format', async () => {
+  await using fay = new Machine(root, 'fay')
+  await fay.ok('init', 'fay')
+  const cases = [
+    ['agent.key', undefined, /agent.key is damaged: the file is gone/],
+    ['agent.key', '\u0001encrypted', /agent.key is damaged/],
+    ['myelin-format.json', '{"version":3}', /a newer Myelin/],
+  ] as const
+  for (const [name, text, says] of cases) {
+    const file = join(copyTo(fay.home), name)
+    if (text === undefined) rmSync(file)
+    else writeFileSync(file, text)
+    const { code, stdout } = await fay.run('doctor')
+    assert.notEqual(code, 0, name)
+    assert.match(stdout, says)
+  }
+})
+
 test('after a repair of an emptied trust store, peers are held back until the owner confirms', async () => {
   await using bob = new Machine(root, 'bob')
   await bob.ok('init', 'bob')
   writeFileSync(join(copyTo(bob.home), 'home.db'), '')
   await assert.rejects(start(bob.home), /home\.db is damaged: the file has been emptied/)
-  assert.match(await bob.ok('repair', '--yes'), /removed agents may be admitted again/)
+  assert.match(await bob.ok('repair', '--yes'), /admitted again.*restore --done/)
   assert.ok(existsSync(join(bob.home, 'restore-holds', 'peers')))
+  assert.match((await bob.run('doctor')).stdout, /myelin restore --done/)
   await bob.ok('restore', '--done')
   await using agent = await start(bob.home)
   await until(async () => assert.deepEqual(await reads.mail(agent), values('mail')))

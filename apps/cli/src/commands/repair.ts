@@ -4,6 +4,9 @@ import { agentOptions, defineCommand, printable } from '@myelin/command'
 import type { RepairedFile } from '@myelin/node/stores'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
+/** A line has a path, or all that the owner has to do. */
+const lineLengthMax = 1000
+
 export const repair = defineCommand({
   name: 'repair',
   summary: 'Save what is readable from the damaged files of an agent.',
@@ -29,7 +32,7 @@ export const repair = defineCommand({
     output.result({ home, files }, () =>
       files.length === 0
         ? [`no file in ${home} is damaged`]
-        : files.flatMap(linesOf).map((line) => printable(line)),
+        : files.flatMap(linesOf).map((line) => printable(line, lineLengthMax)),
     )
     return files.every(({ isRepaired }) => isRepaired) ? 0 : 1
   },

@@ -15,7 +15,7 @@ const notes = {
     'Mail that arrived after the backup is gone, and its senders will not send it again.',
     'Mail that was waiting to leave may have arrived already; check "myelin dead-letters".',
     'The agent is in no group until a member invites it again.',
-    'Its audit log starts again; the old log is in audit-until-backup.',
+    'If it had an audit log, that starts again, and the old one is in audit-until-backup.',
   ],
   authority: [
     'Certificates that were issued after the backup are unknown to the authority.',

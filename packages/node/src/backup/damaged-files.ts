@@ -8,7 +8,9 @@ import { type FeatureHealth, isInStore } from '@myelin/feature'
 import { createdEnding, damageAdvice, wasCreated } from '@myelin/storage'
 import { builtInFeatures, ownStores } from '../features/feature-list.ts'
 import { damageLine } from '../health/store-lines.ts'
+import { isAgentHome } from '../home/agent-keys.ts'
 import { homeVersionName, versionAdvice } from '../home/home-version.ts'
+import { filesInUseName } from './files-in-use.ts'
 import { databaseName, namesIn, unlessGone } from './home-files.ts'
 import { type FilePlace, placeOf } from './inner-homes.ts'
 import { threadCode } from './verify-thread-code.ts'
@@ -21,7 +23,7 @@ export interface DamagedFile {
   readonly advice: string
 }
 
-const takeFromBackup = 'take this file from a backup'
+const takeFromBackup = 'restore a backup to another folder, and take this file from there'
 const stores = builtInFeatures.flatMap((feature) => feature.stores ?? [])
 
 /** The databases that a folder has, or has had. `elsewhere` are those that its settings keep outside of it. */
@@ -51,7 +53,12 @@ export async function damagedFiles(
     const isRepairable = wasCreated(path) || isOwn(relative(folder, path).replaceAll(sep, '/'))
     return [{ path, reason, isRepairable, advice: isRepairable ? damageAdvice : takeFromBackup }]
   })
-  for (const name of await namesIn(folder)) {
+  const names = await namesIn(folder)
+  if (names.includes('mail.key') && !isAgentHome(folder)) {
+    const path = resolve(folder, 'agent.key')
+    found.push({ path, reason: 'the file is gone', isRepairable: false, advice: takeFromBackup })
+  }
+  for (const name of names) {
     const path = resolve(folder, name)
     const damage = await unlessGone(damageOfFile(path, placeOf(name, stores)))
     if (damage !== undefined) found.push({ path, isRepairable: false, ...damage })
@@ -77,11 +84,13 @@ async function damageOfFile(
   const isInUse = /^(?:keys\/)?[^/]+$/.test(name)
     ? isOwn(name)
     : store !== undefined && store.opensFeature !== false
-  if (!isInUse) return undefined
+  // Each start writes the list of files again.
+  if (!isInUse || name === filesInUseName) return undefined
   if (!/\.(?:json|key)$/.test(name)) return await store?.findDamage?.(path)
   const text = await readFile(path, 'utf8')
   // Some keys are text or bytes.
-  const isOther = name.endsWith('.key') && !/^(?:$|\0{8}|\{\s*")/.test(text)
+  const isOther =
+    /(?<!^(?:agent|static|mail))\.key$/.test(name) && !/^(?:$|\0{8}|\{\s*")/.test(text)
   const advice = name === homeVersionName ? versionAdvice : takeFromBackup
   return isOther || isJson(text) ? undefined : { reason: 'it is no JSON', advice }
 }

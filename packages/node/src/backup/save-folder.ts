@@ -7,10 +7,11 @@ import { join, posix, relative, resolve, sep } from 'node:path'
 import { type Clock, describeError, type Random } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
 import { databaseEndings } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
+import { readHomeVersion } from '../home/home-version.ts'
 import {
   type BackupKind,
   type BackupManifest,
@@ -129,6 +130,8 @@ async function save(
 
 /** A backup of a damaged file would be found out only when it is needed. */
 async function requireSound({ folder, features, elsewhere }: SaveOptions): Promise<void> {
+  // A later release may have stores that this one would save wrongly.
+  await readHomeVersion(fileStore(folder), folder)
   const stores = featureList(features).flatMap((feature) => feature.stores ?? [])
   for (const { path, reason, advice } of await damagedFiles(folder, elsewhere)) {
     if (placeOf(relative(folder, path).replaceAll(sep, '/'), stores).store?.save === 'never')

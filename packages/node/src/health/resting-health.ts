@@ -10,6 +10,7 @@ import { countMail } from '@myelin/mailbox'
 import { certificatesIn } from '../certificates/certificate-material.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { hasPlainKey } from '../home/home-encryption.ts'
+import { readHomeVersion } from '../home/home-version.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { restingAnchors } from './anchor-lines.ts'
 import { restingDefaultMembers } from './default-members.ts'
@@ -30,8 +31,11 @@ export async function restingHealth(
   ])
   const members = await restingDefaultMembers(home).catch((error) => [unreadable('trust', error)])
   const { restingVoidSettingLines } = await import('./void-settings/void-settings.ts')
+  const { restoreHealth } = await import('../backup/restore-todo.ts')
   return [
     await diskLine(home),
+    ...(await versionLines(home)),
+    ...(await restoreHealth(home)),
     ...(await restingVoidSettingLines({ ...configuration, home })),
     ...(await passphraseLines(home, options.passphrase)),
     ...certificate,
@@ -39,6 +43,13 @@ export async function restingHealth(
     ...members,
     ...mailLines({ ...configuration, home }),
   ]
+}
+
+function versionLines(home: string): Promise<FeatureHealth[]> {
+  return readHomeVersion(fileStore(home), home).then(
+    () => [],
+    ({ message }: Error) => [{ about: 'disk', check: 'format', state: 'fault', says: message }],
+  )
 }
 
 async function passphraseLines(

@@ -1,6 +1,7 @@
 // A home has one version. An agent raises an earlier one, and leaves a later one alone.
 
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -31,15 +32,23 @@ test('a new home has the version, and an earlier one gets it at its first start'
   assert.deepEqual(JSON.parse(readFileSync(at.file, 'utf8')), { version: 2 })
 })
 
-test('a later home is neither changed nor restored', async () => {
+test('a later home is not changed, saved or restored', async () => {
   await using at = await usedHome()
-  writeFileSync(at.file, '{ "version": 3 }')
+  const [target, folder] = [join(at.path, 'saved'), join(at.path, 'restored')]
+  await saveFolder({ folder: at.home, target })
+  const [earlier, later] = [readFileSync(at.file), '{ "version": 3 }']
+  writeFileSync(at.file, later)
   const before = filesOf(at.home)
   const message = /has format 3, which a newer Myelin has written/
   await assert.rejects(createAgent({ home: at.home }), { code: 'NODE_HOME', message })
+  await assert.rejects(saveFolder({ folder: at.home, target: join(at.path, 'next') }), { message })
   assert.deepEqual(filesOf(at.home), before)
-  const [target, folder] = [join(at.path, 'saved'), join(at.path, 'restored')]
-  await saveFolder({ folder: at.home, target })
+  const manifest = readFileSync(join(target, 'backup.json'), 'utf8')
+  writeFileSync(join(target, 'myelin-format.json'), later)
+  writeFileSync(
+    join(target, 'backup.json'),
+    manifest.replace(hash('sha256', earlier), hash('sha256', later)),
+  )
   await assert.rejects(restoreFolder({ from: target, folder }), { message })
   assert.equal(existsSync(folder), false)
 })
