@@ -236,7 +236,7 @@ test('doctor names a lost or foreign identity key and a later format', async () 
   await using fay = new Machine(root, 'fay')
   await fay.ok('init', 'fay')
   const cases = [
-    ['agent.key', undefined, /agent.key is damaged: the file is gone/],
+    ['agent.key', undefined, /agent.key is gone; restore a backup/],
     ['agent.key', '\u0001encrypted', /agent.key is damaged/],
     ['myelin-format.json', '{"version":3}', /a newer Myelin/],
   ] as const

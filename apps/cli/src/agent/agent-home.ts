@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { type Logger, redactAddresses, shellWord } from '@myelin/base'
+import { type Logger, MyelinError, redactAddresses, shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
 import type { Configuration, UserAgent } from '@myelin/node'
 import {
@@ -67,6 +67,13 @@ export async function findAgentHome(
     throw new CliError('CLI_HOME', `there is no agent in this folder; ${mend}`)
   }
   if (!isAgentHome(home)) {
+    // A new identity would not fit the rest of this home.
+    if (existsSync(join(home, 'mail.key')))
+      throw new MyelinError(
+        'IDENTITY_KEY_FILE',
+        `${join(home, 'agent.key')} is gone; restore a backup to another folder, and take this file from there`,
+        { kind: 'usage' },
+      )
     const inner = join(home, homeByDefault)
     const mend = isAgentHome(inner)
       ? `run the command in that folder, or with --home ${shellWord(inner)}`

@@ -114,6 +114,8 @@ async function settingsOf(
       const mend = 'correct it, then run: myelin config check'
       return { finding: { about: 'settings', state: 'fault', says: error.message, mend } }
     }
+    if (error.code === 'IDENTITY_KEY_FILE')
+      return { finding: { about: 'home', state: 'fault', says: error.message } }
     if (error.code !== 'CLI_HOME') throw error
     const [says = ''] = error.message.split('; ')
     const { home } = request.options

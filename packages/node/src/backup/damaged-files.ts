@@ -8,7 +8,6 @@ import { type FeatureHealth, isInStore } from '@myelin/feature'
 import { createdEnding, damageAdvice, wasCreated } from '@myelin/storage'
 import { builtInFeatures, ownStores } from '../features/feature-list.ts'
 import { damageLine } from '../health/store-lines.ts'
-import { isAgentHome } from '../home/agent-keys.ts'
 import { homeVersionName, versionAdvice } from '../home/home-version.ts'
 import { filesInUseName } from './files-in-use.ts'
 import { databaseName, namesIn, unlessGone } from './home-files.ts'
@@ -53,12 +52,7 @@ export async function damagedFiles(
     const isRepairable = wasCreated(path) || isOwn(relative(folder, path).replaceAll(sep, '/'))
     return [{ path, reason, isRepairable, advice: isRepairable ? damageAdvice : takeFromBackup }]
   })
-  const names = await namesIn(folder)
-  if (names.includes('mail.key') && !isAgentHome(folder)) {
-    const path = resolve(folder, 'agent.key')
-    found.push({ path, reason: 'the file is gone', isRepairable: false, advice: takeFromBackup })
-  }
-  for (const name of names) {
+  for (const name of await namesIn(folder)) {
     const path = resolve(folder, name)
     const damage = await unlessGone(damageOfFile(path, placeOf(name, stores)))
     if (damage !== undefined) found.push({ path, isRepairable: false, ...damage })
