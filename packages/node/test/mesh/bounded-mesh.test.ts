@@ -77,7 +77,7 @@ test('a publication and an anycast find subscribers, and pass over those that ha
 })
 
 test('a name that a distant member claims too is not given to the near one', async () => {
-  await using scene = await boundedScene({ members: 24 })
+  await using scene = await boundedScene({ members: 24, seed: 2 })
   const { simulation, all, boot, crash, done } = scene
   const [near, far] = [await boot('bank', { host: 'near' }), await boot('bank', { host: 'far' })]
   await simulation.advance(1000)
