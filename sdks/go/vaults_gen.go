@@ -667,8 +667,6 @@ type VaultCleanResult struct {
 	Removed int64 `json:"removed"`
 	// Batches in which old values have stayed beside live ones.
 	Kept *int64 `json:"kept,omitempty"`
-	// Members with a version before 0.4.0, for which something has stayed.
-	Outdated []string `json:"outdated,omitempty"`
 }
 
 // VaultResumeResult is a result, or a part of one.

@@ -1,7 +1,6 @@
 // What `vault.clean` does, and how an owner keeps the list of what is gone whole.
 
 import { type Clock, Mutex } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
 import { batchOf, type SeenBatch } from './batches/batch.ts'
 import type { DataKeys } from './batches/data-keys.ts'
 import { VaultError } from './errors.ts'
@@ -22,8 +21,6 @@ export interface VaultCleaned {
   readonly removed: number
   /** Batches whose old values have stayed beside live ones, until an owner has them or can sign a checkpoint. */
   readonly kept?: number
-  /** Members with a version before 0.4.0, because of which some old values or deletions have stayed. */
-  readonly outdated?: readonly AgentId[]
 }
 
 export interface CleaningParts extends Copy {
@@ -32,8 +29,6 @@ export interface CleaningParts extends Copy {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly tree: BatchTree
   readonly index: KeyIndex
-  /** The members that could not read the second format. */
-  outdated(): readonly AgentId[]
   isAtOwner(batch: SeenBatch): boolean
 }
 
@@ -72,15 +67,13 @@ export class Cleaning {
 
   async #clean(beforeStamp: number): Promise<VaultCleaned> {
     const { replica, store, permissions, keys, signer, index } = this.#parts
-    const outdated = replica.needsSecondFormat ? [] : this.#parts.outdated()
-    const mayErase = outdated.length === 0
     for (let left = plansMax; left > 0; left -= 1) {
       const { corrections } = replica
       const mayList = () =>
         permissions.isOwner(signer.agent) && !keys.isEmpty && !replica.neededKey.isMissing
       const plan = await planCleaning(this.#parts, beforeStamp, mayList())
       const isOwner = mayList()
-      const list = isOwner ? await this.#listOf(plan, beforeStamp, mayErase) : undefined
+      const list = isOwner ? await this.#listOf(plan, beforeStamp) : undefined
       // A revocation in between may have brought back what the plan would delete.
       if (replica.corrections !== corrections) continue
       if (list !== undefined) replica.takeGaps(list)
@@ -89,30 +82,24 @@ export class Cleaning {
       index.save()
       const { kept, ...cleaned } = await deleteUnneeded(this.#parts, plan, {
         mayRemove,
-        // Until an owner has taken the second format, it may need the whole batch for an earlier version.
+        // Until there is a checkpoint, only a batch that an owner has is trimmed.
         mayTrim: (batch) => replica.needsSecondFormat || (!isOwner && this.#parts.isAtOwner(batch)),
       })
       await store.shrink?.()
-      const hasDeletions = isOwner && [...plan.values()].some(({ hasDeletion }) => hasDeletion)
-      const isHeldBack = !mayErase && (kept > 0 || hasDeletions)
-      return { ...cleaned, ...(kept > 0 && { kept }), ...(isHeldBack && { outdated }) }
+      return { ...cleaned, ...(kept > 0 && { kept }) }
     }
     const message = 'the changes that count have kept changing; clean the vault later'
     throw new VaultError('VAULT_STORE', message, { kind: 'recoverable' })
   }
 
   /** If the list gets too long, it takes only the older batches. */
-  async #listOf(
-    plan: CleanPlan,
-    beforeStamp: number,
-    mayErase: boolean,
-  ): Promise<Uint8Array | undefined> {
+  async #listOf(plan: CleanPlan, beforeStamp: number): Promise<Uint8Array | undefined> {
     const { replica, store } = this.#parts
     const positions = [...plan.keys()].sort((a, b) => a - b)
     for (let count = positions.length; count > 0; count = Math.floor(count / 2)) {
       const part = count === positions.length ? plan : withoutDeletions(plan)
       const lastPosition = positions[count - 1] ?? store.size
-      const found = findGaps(this.#parts, part, { beforeStamp, mayErase, lastPosition })
+      const found = findGaps(this.#parts, part, { beforeStamp, lastPosition })
       if (found === undefined) break
       const checkpoint = this.#checkpoint(found.needsCheckpoint)
       if (replica.gaps.fits(found.logs, checkpoint)) return await this.#sign(found.logs, checkpoint)

@@ -104,8 +104,6 @@ export const pathlessBytesMax: number = 16 * kib
 /** Data keys in a letter, and batches whose values it asks for. */
 export const letterKeysMax = 1024
 export const wantedMax = 1024
-/** A parcel that is mailed as it is, to a member that may not read letters. A radio still takes it. */
-export const bareParcelBytesMax: number = 200 * kib
 /** Mail of a vault that its members have not answered. Each has its share, and half at most. */
 export const unreadBytesMax: number = 16 * mib
 export const unreadBatchesMax = 32_768

@@ -171,10 +171,6 @@ export interface VaultMembers {
   sync(goal: SyncGoal): Promise<VaultSynced>
   /** Called after this copy may have signed a list of what is gone. */
   listChanged(): void
-  /** The members that have a copy, and are not known to read the second format. */
-  outdated(): readonly AgentId[]
   /** Whether another agent that is an owner has said that it has a batch. */
   isAtOwner(batch: SeenBatch): boolean
-  /** Whether one of these has called this copy. */
-  hasMetOutdated(): boolean
 }

@@ -60,7 +60,6 @@ export class Sharing {
       ...(except && { except: [...except] }),
     }))
     await this.#write(async () => {
-      if (isOwning({ rules })) this.#requireSecondFormat('have a further owner')
       // The permit keeps what this copy has of the agent's work, so that should be all.
       if (this.#endsWork(agent, rules))
         await this.#parts
@@ -78,7 +77,6 @@ export class Sharing {
     if (agent === signer.agent) throw new VaultError('VAULT_INPUT', 'name another agent')
     await this.#write(async () => {
       const reached = (await members()?.sync({ timeoutMs: askingMsMax }))?.reached ?? [agent]
-      this.#requireSecondFormat('be handed over')
       if (!permissions.may(agent, 'read', clock.wallMs()) || !reached.includes(agent)) {
         const message = `${agent} cannot take over the vault now: it has to be a reader that has joined, and it has to be reachable`
         throw new VaultError('VAULT_FORBIDDEN', message, { kind: 'recoverable' })
@@ -105,7 +103,6 @@ export class Sharing {
       if (hasAdopted) await members()?.sync({ except: agent, timeoutMs: askingMsMax })
       before = dropped()
       if (before === 0) return []
-      this.#requireSecondFormat('recover changes')
       return [{ agent, rules: permissions.of(agent).at(-1)?.rules ?? [], recovers: true }]
     })
     return { count: before - dropped(), hasAdopted }
@@ -240,13 +237,5 @@ export class Sharing {
     if (permissions.isOwner(signer.agent)) return
     const owner = permissions.hasCoOwners ? 'an owner' : 'the founder'
     throw new VaultError('VAULT_FORBIDDEN', `only ${owner} of a vault can ${what}`)
-  }
-
-  #requireSecondFormat(what: string): void {
-    const { replica, members } = this.#parts
-    const outdated = replica.needsSecondFormat ? [] : (members()?.outdated() ?? [])
-    if (outdated.length === 0) return
-    const message = `the vault cannot ${what} while members have a version before 0.4.0; upgrade or revoke ${outdated.join(', ')}`
-    throw new VaultError('VAULT_FORBIDDEN', message, { kind: 'recoverable' })
   }
 }

@@ -137,8 +137,6 @@ export class Vault implements AsyncDisposable {
       ...shared,
       replica: this.replica,
       written: this.took,
-      hasOutdatedMember: () =>
-        !this.replica.needsSecondFormat && this.#members?.hasMetOutdated() === true,
     })
     this.#copy = { replica: this.replica, store: parts.store, permissions: this.#permissions }
     this.#cleaning = new Cleaning({
@@ -146,7 +144,6 @@ export class Vault implements AsyncDisposable {
       ...this.#copy,
       tree: this.#tree,
       index: this.#index,
-      outdated: () => this.#members?.outdated() ?? [],
       isAtOwner: (batch) => this.#members?.isAtOwner(batch) === true,
     })
     this.#sharing = new Sharing({

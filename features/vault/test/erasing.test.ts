@@ -6,7 +6,6 @@ import { type Vault, verifyProof } from '@myelin/vault'
 import { isTrimmed, readMarks } from '../src/batches/content.ts'
 import { gapsBytesMax } from '../src/limits.ts'
 import type { StoredBatch } from '../src/ports.ts'
-import { decodeParcel, encodeParcel } from '../src/sync/parcel.ts'
 import { meet, pair, pull } from './copies.ts'
 import { entriesOf, lastOf, members } from './members.ts'
 import { Reader } from './watch/readers.ts'
@@ -140,33 +139,6 @@ test('a member that changes what is left of a batch hides nothing, and another s
   assert.deepEqual([entriesOf(bob), bob.vault.lack], [entriesOf(carol), undefined])
   assert.equal(bob.vault.get('title'), 'plan')
 })
-
-test('a vault keeps its format while a member cannot read the second, and then refuses such a member', async () => {
-  const { alice, bob, send, open, ...rest } = await members()
-  const old = rest.liar
-  await send(alice, [])
-  await withSecret(alice.vault)
-  await alice.vault.delete('token')
-  assert.deepEqual((await alice.vault.clean(0)).outdated, [old.keys.agent])
-  assert.equal(alice.vault.replica.needsSecondFormat, false)
-  await assert.rejects(alice.vault.permit(bob.keys.agent, [{ may: ['own'] }]), /before 0\.4\.0/)
-  await old.exchange.compare(alice.keys.agent)
-  assert.equal((await alice.vault.clean(0)).outdated, undefined)
-  assert.equal(hasSecret(alice.vault), false)
-
-  const late = open(undefined, undefined, {
-    request: (_to, parcel) => alice.exchange.receive(late.keys.agent, withoutFormat(parcel)),
-  })
-  await alice.vault.permit(late.keys.agent, [{ may: ['read'] }])
-  await late.exchange.compare(alice.keys.agent)
-  assert.deepEqual([late.vault.size, alice.exchange.outdated()], [0, [late.keys.agent]])
-})
-
-function withoutFormat(bytes: Uint8Array): Uint8Array {
-  const parcel = decodeParcel(bytes)
-  assert.ok(parcel.ok)
-  return encodeParcel({ ...parcel.value, format: 0, batches: [] })
-}
 
 test('a member fetches a value that it has cleaned if what had replaced it is dropped', async () => {
   const { alice, bob, carol } = await members()

@@ -6,8 +6,8 @@ import { DataKeys, MemoryVaultStore } from '@myelin/vault'
 import { withoutValues } from '../src/batches/content.ts'
 import { wantedMax } from '../src/limits.ts'
 import type { StoredBatch } from '../src/ports.ts'
-import { decodeLetter, decodePiece, encodeLetter, isPiece } from '../src/sync/letter.ts'
-import { decodeParcel, encodeParcel } from '../src/sync/parcel.ts'
+import { decodeLetter, decodePiece, encodeLetter } from '../src/sync/letter.ts'
+import { encodeParcel } from '../src/sync/parcel.ts'
 import { backupOf } from './copies.ts'
 import { dayMs, PostOffice, type Resident } from './post-office.ts'
 
@@ -238,20 +238,34 @@ test('a member that claims again and again to have nothing gets few repeats', sl
   assert.ok(office.bytesFor(bob, length) < 8 * 320_000, `${office.bytesFor(bob, length)} bytes`)
 })
 
-test('a member that has never written a letter gets parcels that version 0.1 reads', async () => {
-  const office = new PostOffice()
-  const [alice, bob] = [office.founder, await office.join()]
-  await office.connect(bob, alice)
+test('a bare parcel, as a member with 0.4.0 posts it, is taken', async () => {
+  const { office, alice, bob } = await pair()
+  await alice.vault.set('plan', 2)
+  await office.clock.advance(60_000)
+  for (const { bytes } of office.waiting.splice(0)) {
+    const letter = decodeLetter(decodePiece(bytes)?.part as Uint8Array)
+    await bob.exchange.hear(alice.id, letter?.parcel as Uint8Array)
+  }
+  assert.equal(bob.vault.get('plan'), 2)
+})
+
+test('after an upgrade, a copy writes once to the members that it has met', async (t) => {
+  const { office, alice, bob } = await pair()
+  const record = bob.store.record.bind(bob.store)
+  const sentAtStart = async () => {
+    const { length } = office.posted
+    office.start(bob)
+    t.mock.restoreAll()
+    await office.settle()
+    await office.stop(bob)
+    return office.bytesFor(alice, length)
+  }
   await office.stop(bob)
-  office.disconnect()
-  await alice.vault.set('plan', 1)
-  await office.deliver()
-  const [parcel, letter] = office.waiting.map(({ bytes }) => bytes) as [Uint8Array, Uint8Array]
-  const decoded = decodeParcel(parcel)
-  assert.ok(decoded.ok && decoded.value.batches.length > 0)
-  // There, these bytes name the vault, and mail for an unknown vault is dropped.
-  assert.deepEqual([isPiece(letter), letter.subarray(1, 17)], [true, new Uint8Array(16)])
-  assert.equal(decodeLetter(decodePiece(letter)?.part as Uint8Array)?.wantsAnswer, true)
+  t.mock.method(bob.store, 'record', (name: string) =>
+    name === 'format-announced' ? undefined : record(name),
+  )
+  assert.ok((await sentAtStart()) > 0)
+  assert.equal(await sentAtStart(), 0)
 })
 
 for (const seed of ['a', 'b', 'c'])

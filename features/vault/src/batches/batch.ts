@@ -75,26 +75,20 @@ export interface Batch {
 
 export type BatchFault = 'batch_malformed' | 'batch_version' | 'batch_content'
 
-/**
- * The last bytes of a salt show that the writer reads format 2, and which updates of documents its values
- * and deletions end: those that the head names as `seen`, or all with an earlier stamp.
- */
-export type Ending = 'seen' | 'earlier'
-
-const endingMarks = { seen: utf8Encode('MV2s'), earlier: utf8Encode('MV2e') } as const
-const endingBytes = 4
+const seenMark = utf8Encode('MV2s')
 
 /** Overwrites the end of a salt. */
-export function withEnding(salt: Uint8Array, ending: Ending): Uint8Array {
-  salt.set(endingMarks[ending], saltBytes - endingBytes)
+export function withSeenMark(salt: Uint8Array): Uint8Array {
+  salt.set(seenMark, saltBytes - seenMark.length)
   return salt
 }
 
-/** Undefined for a batch of a version before 0.4.0, which ends all earlier updates. */
-export function endingOf({ salt }: Pick<BatchHead, 'salt'>): Ending | undefined {
-  const mark = salt.subarray(-endingBytes)
-  if (equalBytes(mark, endingMarks.seen)) return 'seen'
-  return equalBytes(mark, endingMarks.earlier) ? 'earlier' : undefined
+/**
+ * With the mark, the values and deletions of a batch end the updates of documents that its head names as
+ * `seen`. Batches that earlier releases have signed may lack it, and end all updates with an earlier stamp.
+ */
+export function hasSeenMark({ salt }: Pick<BatchHead, 'salt'>): boolean {
+  return equalBytes(salt.subarray(-seenMark.length), seenMark)
 }
 
 /** Names a log. */

@@ -105,12 +105,6 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     const found = (await call.running.get(name)).conflicts(prefix)
     return { conflicts: found.map((one) => ({ ...describeChange(one, call), reason: one.reason })) }
   },
-  'vault-next': async ({ vault: name, after, timeoutMs }, call) => {
-    const vault = await call.running.get(name)
-    const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
-    const next = await vault.changesAfter(after ?? vault.size, { signal: limit })
-    return { ...next, changes: next.changes.map((change) => describeChange(change, call)) }
-  },
   'vault-changes': async ({ vault: name, prefix = '', next, timeoutMs, ...start }, call) => {
     const { feed, isReadable } = await call.running.get(name)
     if (!isReadable) throw unreadable()

@@ -361,10 +361,6 @@ export const vaultDoorMethods = {
       batches: count,
       removed: count,
       kept: about('Batches in which old values have stayed beside live ones.', optional(count)),
-      outdated: about(
-        'Members with a version before 0.4.0, for which something has stayed.',
-        optional(listOf(agentId)),
-      ),
     }),
   },
   'vault-forget': {

@@ -99,11 +99,6 @@ export const vaultMethods = {
       readonly conflicts: readonly (ControlVaultChange & Pick<VaultConflict, 'reason'>)[]
     }>(),
   },
-  'vault-next': {
-    describes: 'Waits for the changes since `after`, which was in the last answer.',
-    params: { ...named, after: optional(count), timeoutMs },
-    result: objectOf<{ readonly changes: readonly ControlVaultChange[]; readonly after: number }>(),
-  },
   'vault-changes': {
     describes:
       'Waits for changes. Begin with the cursor `after`, with `from` or with neither, and continue with the `next` of the last answer.',

@@ -96,7 +96,7 @@ function syncLines(copy: VaultCopy, nowMs: number): HealthLine[] {
   )
 }
 
-function memberLines({ id, name, vault, exchange }: VaultCopy): HealthLine[] {
+function memberLines({ id, name, vault }: VaultCopy): HealthLine[] {
   if (vault.isAwaitingContent) return []
   const lines = ownerLine({ id, name, owners: vault.owners() })
   for (const [agent, count] of vault.dropped())
@@ -114,15 +114,7 @@ function memberLines({ id, name, vault, exchange }: VaultCopy): HealthLine[] {
       says: `copies of the vault ${name} differ, because some have a checkpoint that the former owner ${agent} has signed`,
       mend: `if that agent was honest, an owner accepts what it has erased with "myelin vault recover ${id} ${agent}"`,
     })
-  const outdated = exchange.outdated()
-  if (outdated.length === 0) return lines
-  const isCutOff = vault.replica.needsSecondFormat
-  const effect = isCutOff
-    ? 'they get no changes'
-    : 'cleaning keeps deletions, and a snapshot ends updates that its writer has not seen'
-  const says = `the vault ${name} has members with a version before 0.4.0, so ${effect}`
-  const state = isCutOff ? 'warning' : 'ok'
-  return [...lines, { check: 'format', state, says, mend: `upgrade ${outdated.join(', ')}` }]
+  return lines
 }
 
 function reachMend(member: string): string {

@@ -30,8 +30,6 @@ export interface FoundGaps {
 
 interface Listing {
   readonly beforeStamp: number
-  /** Whether the list may be a checkpoint. */
-  readonly mayErase: boolean
   /** Leaves out the batches behind this position. */
   readonly lastPosition: number
 }
@@ -40,24 +38,23 @@ interface Listing {
 export function findGaps(
   { replica, store }: Copy,
   plan: CleanPlan,
-  { beforeStamp, mayErase, lastPosition }: Listing,
+  { beforeStamp, lastPosition }: Listing,
 ): FoundGaps | undefined {
   const found = new Map<LogNumber, { gaps: Gap[]; erased: Map<string, Erasure> }>()
   let needsCheckpoint = false
   const positions = [...plan.keys()].filter((position) => position <= lastPosition)
-  const naming =
-    mayErase && replica.logs.all().length > 1 ? lastNaming(store, beforeStamp) : undefined
+  const naming = replica.logs.all().length > 1 ? lastNaming(store, beforeStamp) : undefined
   for (const [batch, head] of storedBatches(store, positions)) {
     const { log, seq, place: position, id, content } = batch
     const { count, changes, hasDeletion } = plan.get(position) ?? {}
-    if (count === undefined || changes === undefined || (hasDeletion && !mayErase)) continue
+    if (count === undefined || changes === undefined) continue
     const isKnown = replica.gaps.erasedIn(head, id) ?? (() => false)
     const all = Array.from({ length: count }, (_, at) => at)
     // Of a forked log, no batch is deleted: its numbers name several.
     const mayGo =
       replica.logs.endsOf(log).length === 1 && !isEnd(replica, batch) && !naming?.has(position)
     const isGone = mayGo && all.every((at) => hasBit(changes, at))
-    if (!isGone && !(mayErase && all.some((at) => hasBit(changes, at) && !isKnown(at)))) continue
+    if (!isGone && !all.some((at) => hasBit(changes, at) && !isKnown(at))) continue
     const fresh = found.get(log) ?? { gaps: [] as Gap[], erased: new Map<string, Erasure>() }
     found.set(log, fresh)
     needsCheckpoint ||= !isGone || hasDeletion === true

@@ -2,7 +2,7 @@
 // updates that its writer had: those of its own log, and those that its head names as seen.
 
 import { compareBytes, RecentMap } from '@myelin/base'
-import { type BatchHead, decodeHead, endingOf, isOfLog } from '../batches/batch.ts'
+import { type BatchHead, decodeHead, hasSeenMark, isOfLog } from '../batches/batch.ts'
 import { snapshotsMax } from '../limits.ts'
 import type { Cell, VaultStore } from '../ports.ts'
 
@@ -66,6 +66,6 @@ function snapshotOf(store: Batches, { place: position, stamp }: Cell): Snapshot 
   snapshots.set(store, known)
   return known.take(`${position} ${stamp}`, () => {
     const head = headAt(store, position)
-    return { head: head && endingOf(head) === 'seen' ? head : undefined, ends: new Map() }
+    return { head: head && hasSeenMark(head) ? head : undefined, ends: new Map() }
   })
 }

@@ -286,7 +286,7 @@ export class Replica {
     this.checkpoints.settle(heads)
   }
 
-  /** Whether versions before 0.4.0 would misread this copy. */
+  /** Whether this copy has a checkpoint, further owners or recovered changes. */
   get needsSecondFormat(): boolean {
     return this.gaps.hasCheckpoint || this.#parts.permissions.needsSecondFormat
   }

@@ -11,7 +11,7 @@ import {
   type SeenBatch,
   saltBytes,
   signedBytes,
-  withEnding,
+  withSeenMark,
 } from '../batches/batch.ts'
 import { type Change, encodeWithdrawal, hashContent, type Withdrawal } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
@@ -36,8 +36,6 @@ export interface WriterParts {
   readonly permissions: Permissions
   readonly signer: VaultSigner
   readonly random: Random
-  /** Whether a member would let a value end all earlier updates, so that all copies have to. */
-  hasOutdatedMember(): boolean
   /** Called for each batch, maybe before it is on the disk. */
   written(batch: Batch, taken: Taken): void
 }
@@ -122,7 +120,7 @@ export class Writer {
 
   /**
    * Call this for each batch. If it has reset a counter in the midst of what this agent has added, the
-   * sum is written anew, for copies that cannot recount it: those of 0.1, and those that were cleaned.
+   * sum is written anew, for copies that were cleaned and cannot recount it.
    */
   reviewSums({ head }: Batch, { cells }: Taken): void {
     const { replica, permissions, signer, clock } = this.#parts
@@ -342,7 +340,7 @@ export class Writer {
   }
 
   #plain(content: Uint8Array): { readonly head: BatchHead; readonly content: Uint8Array } {
-    const salt = withEnding(new Uint8Array(saltBytes), 'seen')
+    const salt = withSeenMark(new Uint8Array(saltBytes))
     return { head: this.#head(content, { epoch: 0, salt }, { changes: [], upTo: 0 }), content }
   }
 
@@ -355,8 +353,7 @@ export class Writer {
   } {
     const { keys, random, replica, permissions, signer } = this.#parts
     const { epoch } = keys
-    const ending = this.#parts.hasOutdatedMember() ? 'earlier' : 'seen'
-    const salt = withEnding(random.fill(new Uint8Array(saltBytes)), ending)
+    const salt = withSeenMark(random.fill(new Uint8Array(saltBytes)))
     const batchKey = keys.batchKey(epoch, salt)
     if (batchKey === undefined)
       throw new VaultError('VAULT_UNKNOWN', 'the keys of the vault have not arrived yet')

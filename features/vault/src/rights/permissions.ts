@@ -75,7 +75,7 @@ export class Permissions {
     return Number.isFinite(this.#firstEqualVersion)
   }
 
-  /** Whether versions before 0.4.0 would misread the permits. */
+  /** Whether the permits name further owners or recover changes. */
   get needsSecondFormat(): boolean {
     return this.hasCoOwners || this.#hasRecovery
   }

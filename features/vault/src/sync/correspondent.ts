@@ -26,7 +26,7 @@ const numbers = [
 const flags = [
   /** Whether it has said what it has, so that `heads` means something. */
   'isMet',
-  /** Whether it has written a letter. Agents of version 0.1 read only bare parcels. */
+  /** Whether it has written a letter. */
   'readsLetters',
   'wasWrittenTo',
   'wantsAnswer',

@@ -4,10 +4,8 @@
 import { describeError, KeyedMutex, type Random, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { lacksValues } from '../batches/content.ts'
-import { VaultError } from '../errors.ts'
 import { comparisonRoundsMax } from '../limits.ts'
 import type { DamagedBatch } from '../ports.ts'
-import { Formats } from './formats.ts'
 import { Intake, type IntakeParts, type ParcelOutcome } from './intake.ts'
 import { isPiece } from './letter.ts'
 import { sendingWhenSettled, type VaultNetwork } from './network.ts'
@@ -34,7 +32,7 @@ export interface ExchangeParts extends IntakeParts, PackingParts {
   listArrived?(): void
 }
 
-/** How a parcel has come: `mail` is a bare one, as version 0.1 posts them. */
+/** How a parcel has come: `mail` is a bare one, as 0.4.0 posts them until it has had a letter. */
 type Way = 'session' | 'mail' | 'letter'
 
 const announcedRecord = 'format-announced'
@@ -52,7 +50,6 @@ export class Exchange implements AsyncDisposable {
   /** Members whose failure is in the log, and that have not been compared since. */
   readonly #failing = new Set<AgentId>()
   readonly #packing: Packing
-  readonly #formats: Formats
   readonly #intake: Intake
   readonly #repairs: Repairs
   readonly #news: News
@@ -69,9 +66,7 @@ export class Exchange implements AsyncDisposable {
   constructor(given: ExchangeParts) {
     const attempt = (work: () => void) => this.#attempt(work)
     const network = sendingWhenSettled(given.network, () => given.vault.settled(), attempt)
-    const formats = new Formats(given.store, given.vault.replica)
-    const packing = new Packing(given, formats)
-    this.#formats = formats
+    const packing = new Packing(given)
     const parts = { ...given, network, packing, attempt }
     this.#parts = parts
     this.#packing = packing
@@ -100,15 +95,11 @@ export class Exchange implements AsyncDisposable {
     parts.vault.syncBy({
       sync: (goal) => this.#calls.sync(goal),
       listChanged: () => this.#spreadList(),
-      outdated: () => this.outdated(),
       isAtOwner: (batch) =>
         given.vault.owners().some((owner) => includes(this.#post.endsOf(owner), [batch])),
-      hasMetOutdated: () => this.members().some((member) => formats.of(member) === 1),
     })
-    // Members that write only by mail would not learn of an upgrade.
-    if (this.members().some((member) => formats.of(member) === 1)) this.#announce()
-    this.#watch = parts.vault.watch(({ batch, taken }) => {
-      formats.noteBatch(batch)
+    attempt(() => this.#announce())
+    this.#watch = parts.vault.watch(({ taken }) => {
       this.#pauseMs = compareMs
       this.#news.spread(taken)
       this.#post.lookSoon()
@@ -121,10 +112,6 @@ export class Exchange implements AsyncDisposable {
   async receive(from: AgentId, bytes: Uint8Array): Promise<Uint8Array> {
     const parcel = await this.#hearParcel(from, bytes, 'session')
     if (parcel === undefined) return new Uint8Array(0)
-    if (this.#packing.mayHave(from) && this.#packing.isTooNewFor(from)) {
-      const message = `the vault ${this.#parts.vault.id} has a newer format; upgrade this agent to Myelin 0.4.0 or later`
-      throw new VaultError('VAULT_FORBIDDEN', message)
-    }
     const { forkDepth, wallMs } = parcel
     const isUploading = parcel.step === 'compare' && this.#leavesToUpload(from, parcel)
     const theirs = isUploading || parcel.step === 'upload' ? undefined : parcel
@@ -210,11 +197,6 @@ export class Exchange implements AsyncDisposable {
     return this.#packing.members()
   }
 
-  /** The members that have a copy, and are not known to read the second format. */
-  outdated(): readonly AgentId[] {
-    return this.members().filter((member) => this.#formats.isOutdated(member))
-  }
-
   #reviewList(from: AgentId, wasPending: boolean): void {
     const { vault } = this.#parts
     const { gaps, checkpoints } = vault.replica
@@ -233,11 +215,12 @@ export class Exchange implements AsyncDisposable {
     this.#post.lookSoon()
   }
 
+  /** A member of 0.4.0 that has met this copy before its upgrade withholds changes until it gets a parcel. */
   #announce(): void {
     const { store } = this.#parts
     if (store.record(announcedRecord) !== undefined) return
     store.write(() => store.keepRecord(announcedRecord, Uint8Array.of(2)))
-    this.askByMail()
+    if (this.members().some((member) => this.#post.hasMet(member))) this.askByMail()
   }
 
   /** Gives readers the data keys. Call this when there is a new one. */
@@ -280,8 +263,7 @@ export class Exchange implements AsyncDisposable {
       if (answer === undefined) return
       const { taken } = await this.#take(peer, answer, 'session')
       // The next request and its answer wait behind the parcels of an upload, so this does not spin.
-      const knowsUploads = answer.step === 'answer' || answer.step === 'upload'
-      theirs = knowsUploads && this.#leavesToUpload(peer, answer) ? undefined : answer
+      theirs = this.#leavesToUpload(peer, answer) ? undefined : answer
       if (theirs === undefined) continue
       if (answer.step === 'upload' && answer.heads.some((head) => vault.replica.lacks(head)))
         continue
@@ -377,8 +359,6 @@ export class Exchange implements AsyncDisposable {
     const wasPending = replica.checkpoints.isPending
     try {
       const outcome = await this.#intake.take(from, parcel)
-      if (this.#packing.mayHave(from))
-        this.#formats.note(from, parcel, { isMail: way !== 'session' })
       if (known.length > 0) await this.#repairs.takeValues(from, known)
       if (this.#packing.mayHave(from) && (way === 'letter' || namesEnds(parcel)))
         this.#noteEnds(from, parcel, way)
@@ -399,7 +379,6 @@ export class Exchange implements AsyncDisposable {
     if (vault.lacks.compare(member, parcel.heads))
       progress?.caughtUp(member, way === 'session' ? undefined : parcel.wallMs)
     if (way === 'session') this.#post.met(member, parcel)
-    else if (way === 'mail') this.#post.told(member, parcel)
   }
 
   #isLacking({ batches }: Parcel): boolean {

@@ -17,7 +17,7 @@ export interface VaultInvitation {
   readonly keys: readonly DataKey[]
 }
 
-/** Versions before 0.4.0 would take each sender for the founder, so they must find the invitation of another malformed. */
+/** The invitation of another owner than the founder has the vault in `id`, where 0.4.0 expects it. */
 export function encodeInvitation({ vault, name, keys, founder }: VaultInvitation): Uint8Array {
   return encodeMsgpack(
     founder === undefined ? { vault, name, keys } : { id: vault, name, keys, founder },

@@ -3,13 +3,11 @@
 import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { SeenBatch } from '../batches/batch.ts'
-import { isTrimmed, withoutValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import { parcelBytesMax } from '../limits.ts'
 import type { StoredBatch } from '../ports.ts'
 import type { LackedOptions } from '../replica/comparison.ts'
 import type { Vault } from '../vault.ts'
-import type { Formats } from './formats.ts'
 import { encodeParcel, type Parcel } from './parcel.ts'
 
 export interface PackingParts {
@@ -45,11 +43,8 @@ export const batchesMax = 10_000
 export class Packing {
   readonly #parts: PackingParts
 
-  readonly #formats: Formats
-
-  constructor(parts: PackingParts, formats: Formats) {
+  constructor(parts: PackingParts) {
     this.#parts = parts
-    this.#formats = formats
   }
 
   /** Members other than this agent that may have a copy. */
@@ -66,22 +61,14 @@ export class Packing {
   }
 
   withholdsFrom(member: AgentId): boolean {
-    return this.#parts.progress?.withholdsFrom(member) === true || this.isTooNewFor(member)
+    return this.#parts.progress?.withholdsFrom(member) === true
   }
 
-  /** Also true until the member has said what it reads. */
-  isTooNewFor(member: AgentId): boolean {
-    return this.#parts.vault.replica.needsSecondFormat && this.#formats.of(member) < 2
-  }
-
-  /** What is not given stays empty. Only a `reader` of the second format gets what is left of trimmed batches. */
-  encode(parcel: Partial<Parameters<typeof encodeParcel>[0]>, reader?: AgentId): Uint8Array {
+  /** What is not given stays empty. */
+  encode(parcel: Partial<Parameters<typeof encodeParcel>[0]>): Uint8Array {
     const { vault, vaultId, clock } = this.#parts
     const wallMs = Math.max(0, Math.floor(clock.wallMs()))
     const gaps = { gapsNumber: 0, gaps: undefined, isInOrder: false }
-    const { batches = [] } = parcel
-    const readsTrimmed =
-      vault.replica.needsSecondFormat || (reader !== undefined && this.#formats.of(reader) > 1)
     const nothing = { forkDepth: 0, ...gaps, heads: [], keys: [], batches: [] }
     return encodeParcel({
       vault: vaultId,
@@ -90,7 +77,6 @@ export class Packing {
       format: 2,
       ...nothing,
       ...parcel,
-      batches: readsTrimmed ? batches : batches.map(withoutTrimming),
     })
   }
 
@@ -111,20 +97,17 @@ export class Packing {
     const keys = theirs ? this.keysFor(peer, theirs.epoch) : []
     const gapsNumber = replica.gaps.number
     const gaps = mayHave && theirs ? replica.gaps.listFor(theirs.gapsNumber) : undefined
-    return this.encode(
-      {
-        step,
-        follows,
-        isInOrder,
-        forkDepth,
-        gapsNumber,
-        gaps,
-        heads,
-        keys,
-        batches,
-      },
-      peer,
-    )
+    return this.encode({
+      step,
+      follows,
+      isInOrder,
+      forkDepth,
+      gapsNumber,
+      gaps,
+      heads,
+      keys,
+      batches,
+    })
   }
 
   /** Whether a peer lacks keys, or the newest list of what is gone. */
@@ -153,11 +136,6 @@ export class Packing {
     const options = { limit: batchesMax, bytesMax: parcelBytesMax, forkDepth, wallMs, ...bounds }
     return this.#parts.vault.replica.lackedBy(heads, options)
   }
-}
-
-function withoutTrimming(batch: StoredBatch): StoredBatch {
-  const content = isTrimmed(batch.content) ? withoutValues(batch.content) : undefined
-  return content === undefined ? batch : { ...batch, content }
 }
 
 /** A request for a repair, and the news of a revocation, do not say where the logs of their sender end. */

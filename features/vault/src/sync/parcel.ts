@@ -5,10 +5,8 @@
 //   gaps(bytes32) · in order(u8) · heads(u32 × [writer(32) · instance(8) · seq(u53) · id(16)]) ·
 //   keys(u16 × [epoch(u32) · key(32)]) · batches(u32 × batch)
 //
-// The fork depth is a multiple of four, and its two low bits hold the `Step`. Versions before 0.3 take
-// them for part of the depth, which does no harm, and repeat them in their answers. If `in order` is 2,
-// the heads of `follows` come after it. A key with the number 0 is none: its first byte is the `format`, and
-// versions before 0.4 ignore it.
+// The fork depth is a multiple of four, and its two low bits hold the `Step`. If `in order` is 2,
+// the heads of `follows` come after it. A key with the number 0 is none: its first byte is the `format`.
 
 import { ByteReader, ByteWriter, err, ok, type Result } from '@myelin/base'
 import {
@@ -30,7 +28,7 @@ const version = 1
 export type DataKey = readonly [epoch: number, key: Uint8Array]
 
 /**
- * What a parcel is to copies that know uploads. A request is `compare` or `upload`, and its answer is
+ * What a parcel is for. A request is `compare` or `upload`, and its answer is
  * `answer`, or `upload` if it answers `compare` and the batches follow in an upload.
  */
 const steps = [undefined, 'compare', 'answer', 'upload'] as const
@@ -38,7 +36,7 @@ export type Step = (typeof steps)[number]
 
 export interface Parcel {
   readonly step?: Step
-  /** The newest format of vaults that the sender reads, if that is not the first. */
+  /** The newest format of vaults that the sender reads. Without it, an agent of 0.4.0 withholds changes. */
   readonly format?: number
   readonly vault: Uint8Array
   /** The time of the sender, who takes nothing that is dated later. */

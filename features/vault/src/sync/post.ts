@@ -118,17 +118,6 @@ export class Post implements Disposable {
     if (isNew) this.#keep(member, contact)
   }
 
-  /** Takes what a member of version 0.1 has said by mail. */
-  told(member: AgentId, parcel: Parcel): void {
-    const contact = this.#contactOf(member)
-    const { known } = contact
-    if (known.readsLetters) return
-    this.#note(contact, parcel)
-    if (this.#parts.vault.replica.lackedBy(parcel.heads, { limit: 1 }).length === 0)
-      Object.assign(known, { echoCount: known.sentCount, postings: 0, reminders: 0 })
-    this.lookSoon()
-  }
-
   /** Takes a member's letter, after its batches. `isWhole` says that none came before its causes. */
   read(member: AgentId, letter: Letter, parcel: Parcel, isWhole: boolean): void {
     const contact = this.#contactOf(member)

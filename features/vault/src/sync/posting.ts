@@ -112,21 +112,14 @@ export class Posting {
     const groups = grouped([...values, ...batches], Math.min(bytesMax, limits.contentBytesMax))
     const mails = groups.flatMap((group, at) => {
       // A key counts only after the permit that names it, which may be in any of the letters.
-      const parcel = packing.encode(
-        { ...state, keys, batches: group, ...(at === 0 && { gaps }) },
-        this.#member,
-      )
+      const parcel = packing.encode({ ...state, keys, batches: group, ...(at === 0 && { gaps }) })
       const last = group.findLast((batch) => !values.includes(batch))
       const place = last?.place ?? known.sentPlace
-      if (known.readsLetters || parcel.length > limits.bareParcelBytesMax)
-        return this.#letter(parcel, { wantsAnswer: true, wanted: [], isCounted: true }, place)
-      known.sentCount += parcel.length
-      known.sentPlace = place
-      return [parcel]
+      return this.#letter(parcel, { wantsAnswer: true, wanted: [], isCounted: true }, place)
     })
     known.sentEpoch = Math.max(known.sentEpoch, ...keys.map(([epoch]) => epoch))
     if (gaps !== undefined) known.sentGaps = state.gapsNumber
-    return known.readsLetters && asking.wanted.length === 0 ? mails : [...mails, ...bare(true)]
+    return asking.wanted.length === 0 ? mails : [...mails, ...bare(true)]
   }
 
   #letter(

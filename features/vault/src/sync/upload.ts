@@ -54,7 +54,7 @@ export class Upload {
   #isRunning = false
   /** Whether batches wait for room, so that news would arrive before its causes. */
   #hasBacklog = false
-  /** False for a member without a copy, or with an earlier version. */
+  /** False for a member without a copy. */
   #isUnderstood = true
   /** Whether the member has missed news since it last said what it has. */
   #mayBeBehind = false
@@ -66,7 +66,7 @@ export class Upload {
     this.#member = member
   }
 
-  /** Returns whether it brings the member what that lacks. Call it only if the member knows uploads. */
+  /** Returns whether it brings the member what that lacks. */
   takesOver(theirs: PeerCopy): boolean {
     this.#isUnderstood = true
     this.#mayBeBehind = false

@@ -114,7 +114,7 @@ test('a copy that gets no content says so', slow, async () => {
 
 test('a copy that is not compared becomes a trouble with time', async () => {
   const stateAt = async (nowMs: number, comparedMs?: number, isAwaitingContent = false) => {
-    const exchange = { members: () => ['bob'], suspects: () => [], outdated: () => [] }
+    const exchange = { members: () => ['bob'], suspects: () => [] }
     const store = { settled: async () => {} }
     const copy = {
       sharedMs: 0,

@@ -1224,20 +1224,17 @@ public final class Vaults {
     /**
      * A field that is missing is null or false.
      * @param kept Batches in which old values have stayed beside live ones.
-     * @param outdated Members with a version before 0.4.0, for which something has stayed.
      */
     public record VaultCleanResult(
             long batches,
             long removed,
-            Long kept,
-            List<String> outdated) {
+            Long kept) {
         static VaultCleanResult read(Object json) {
             Map<String, Object> fields = Fields.object(json);
             return new VaultCleanResult(
                     Fields.integer(fields.get("batches")),
                     Fields.integer(fields.get("removed")),
-                    Fields.optional(fields.get("kept"), Fields::integer),
-                    Fields.optional(fields.get("outdated"), value -> Fields.list(value, Fields::text)));
+                    Fields.optional(fields.get("kept"), Fields::integer));
         }
     }
 

@@ -898,8 +898,6 @@ class VaultCleanResult(TypedDict):
     removed: int
     # Batches in which old values have stayed beside live ones.
     kept: NotRequired[int]
-    # Members with a version before 0.4.0, for which something has stayed.
-    outdated: NotRequired[list[str]]
 
 
 class VaultResumeResult(TypedDict):

@@ -1350,8 +1350,6 @@ pub struct VaultCleanResult {
     pub removed: u64,
     /// Batches in which old values have stayed beside live ones.
     pub kept: Option<u64>,
-    /// Members with a version before 0.4.0, for which something has stayed.
-    pub outdated: Option<Vec<String>>,
 }
 
 impl Decode for VaultCleanResult {
@@ -1361,7 +1359,6 @@ impl Decode for VaultCleanResult {
             batches: fields.get("batches"),
             removed: fields.get("removed"),
             kept: fields.get("kept"),
-            outdated: fields.get("outdated"),
         }
     }
 }

@@ -34,9 +34,6 @@ export const vaultClean = defineCommand({
       ...(cleaned.kept
         ? [`old values stay in ${cleaned.kept} batches; sync with an owner, and clean there`]
         : []),
-      ...(cleaned.outdated ?? []).map(
-        (agent) => `some values and deletions stay until ${agent} has version 0.4.0, or is revoked`,
-      ),
     ])
     return 0
   },

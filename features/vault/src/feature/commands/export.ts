@@ -5,7 +5,7 @@ import { agentOptions, defineCommand } from '@myelin/command'
 import { VaultError } from '../../errors.ts'
 import type { VaultMethods } from '../protocol.ts'
 import { entryLine } from './entry-line.ts'
-import { isOfOlderDaemon, keyPages } from './listed-keys.ts'
+import { keyPages } from './listed-keys.ts'
 
 /** Entries that are asked for at the same time. From ten calls on, Node.js warns of their listeners. */
 const stepEntries = 8
@@ -46,10 +46,7 @@ export const vaultExport = defineCommand({
         for (const line of await Promise.all(read)) if (line !== undefined) print(line)
       }
     // The keys of lost entries may be lost too.
-    const { batches } = await control.call('vault-damage', { vault }, signal).catch((error) => {
-      if (isOfOlderDaemon(error)) return { batches: 0 }
-      throw error
-    })
+    const { batches } = await control.call('vault-damage', { vault }, signal)
     if (batches === 0) return 0
     const message = `the export lacks the entries of ${batches} damaged batches; get them with: myelin vault check ${vault}`
     throw new VaultError('VAULT_STORE', message)

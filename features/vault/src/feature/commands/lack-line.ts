@@ -4,11 +4,7 @@ import { printable } from '@myelin/command'
 import { lackMend, lackTexts } from '../../replica/lacks.ts'
 import type { ControlVault } from '../door-protocol.ts'
 
-/** Undefined if it lacks nothing. A daemon of an earlier version reports only `isAwaitingContent`. */
-export function lackLine(
-  name: string,
-  { lack, isAwaitingContent }: Pick<ControlVault, 'lack' | 'isAwaitingContent'>,
-): string | undefined {
-  const found = lack ?? (isAwaitingContent ? 'content' : undefined)
-  return found && `the copy of ${printable(name)} ${lackTexts[found]}; ${lackMend}`
+/** Undefined if it lacks nothing. */
+export function lackLine(name: string, { lack }: Pick<ControlVault, 'lack'>): string | undefined {
+  return lack && `the copy of ${printable(name)} ${lackTexts[lack]}; ${lackMend}`
 }

@@ -13,8 +13,7 @@ export const vaultList = defineCommand({
     await using control = await host.openAgent<VaultMethods>(options)
     const found = await control.call('vault-list', {}, signal)
     output.result(found, function* () {
-      // A daemon of an earlier version lists none.
-      const { unavailable = [] } = found
+      const { unavailable } = found
       if (found.vaults.length + found.offers.length + unavailable.length === 0)
         yield 'this agent has no vault; create one with: myelin vault create NAME'
       const rows = found.vaults.flatMap(({ name, id, members }) => [

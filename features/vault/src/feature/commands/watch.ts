@@ -9,14 +9,11 @@ import {
   usageError,
 } from '@myelin/command'
 import type { ControlWatchedChange, VaultMethods } from '../protocol.ts'
-import { isOfOlderDaemon } from './listed-keys.ts'
 import { showVaultValue, vaultValueLine } from './vault-value.ts'
 
 /** How long one call to the agent waits for a change. */
 const turnMs = 30_000
 const countMax = 999_999_999_999
-
-type Shown = Omit<ControlWatchedChange, 'cursor'>
 
 export const vaultWatch = defineCommand({
   name: 'vault watch',
@@ -43,24 +40,14 @@ export const vaultWatch = defineCommand({
     if (all && after !== undefined) throw usageError('use either --all or --after')
     await using control = await host.openDaemon<VaultMethods>(options)
     const asked = { vault: operands.vault, timeoutMs: turnMs }
-    async function* changes(): AsyncGenerator<Shown> {
+    async function* changes(): AsyncGenerator<ControlWatchedChange> {
       const below = prefix === '' ? asked : { ...asked, prefix }
       let from: object = all ? { from: 'first' } : {}
       if (after !== undefined) from = after === '' ? { from: 'reset' } : { after }
-      try {
-        while (!signal.aborted) {
-          const page = await control.call('vault-changes', { ...below, ...from }, signal)
-          from = { next: page.next }
-          yield* page.changes
-        }
-      } catch (error) {
-        if (after !== undefined || 'next' in from || !isOfOlderDaemon(error)) throw error
-      }
-      // A daemon of an earlier version has no cursors.
-      for (let place = all ? { after: 0 } : {}; !signal.aborted; ) {
-        const page = await control.call('vault-next', { ...asked, ...place }, signal)
-        place = { after: page.after }
-        yield* page.changes.filter(({ key }) => key.startsWith(prefix))
+      while (!signal.aborted) {
+        const page = await control.call('vault-changes', { ...below, ...from }, signal)
+        from = { next: page.next }
+        yield* page.changes
       }
     }
     let left = count ?? Number.POSITIVE_INFINITY
