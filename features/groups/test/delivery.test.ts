@@ -5,7 +5,6 @@ import { test } from 'node:test'
 import { ByteWriter } from '@myelin/base'
 import { deliver } from '@myelin/fixtures/groups/liar'
 import { bytes, type Guest, groupOf, Room, read } from '@myelin/fixtures/groups/room'
-import { Resender } from '../src/delivery/resender.ts'
 import { groupLines } from '../src/feature/group-health.ts'
 import { registryKey } from '../src/group-registry.ts'
 import { copiesMax, seenMessagesMax, unconfirmedMs } from '../src/limits.ts'
@@ -160,26 +159,6 @@ test('a sender gives up a member that stays away, and says so', async () => {
   room.clock.skew(unconfirmedMs)
   await room.reunite()
   assert.deepEqual([gapsOf(bob), groupOf(bob, id).unconfirmed], [[gap], 0])
-})
-
-test('a removed sender names a reader that never confirms, if another has not confirmed', async (t) => {
-  const { room, id, alice, bob, carol, say, gapsOf } = await three()
-  // Bob takes Carol for a member with 0.2.0, and gets no receipt from her.
-  t.mock.method(Resender.prototype, 'confirms', (agent: string) => agent !== carol.agent)
-  room.stalled.add(`${carol.agent} ${bob.agent}`)
-  await say(bob, 'in time')
-  await room.reunite()
-  bob.isOnline = false
-  await groupOf(alice, id).remove(bob.agent)
-  await room.settle()
-  const late = { from: bob.agent, id: await say(bob, 'too late'), reason: 'unconfirmed' }
-  bob.isOnline = true
-  await room.reunite(2)
-  for (const reader of [alice, carol]) assert.deepEqual(await read(reader, id), ['in time'])
-  assert.deepEqual(
-    new Set(gapsOf(bob)),
-    new Set([alice, carol].map(({ agent }) => ({ ...late, to: agent }))),
-  )
 })
 
 test('a sender that has skipped a removal and a new invitation resends nothing', async () => {

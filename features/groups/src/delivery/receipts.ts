@@ -5,7 +5,7 @@
 import { ByteReader, ByteWriter, hexDecode, hexEncode } from '@myelin/base'
 import { receiptsMax } from '../limits.ts'
 
-/** Among the capabilities of a leaf whose agent confirms and resends messages (RFC 9420 §7.2). */
+/** Among the capabilities of a leaf (RFC 9420 §7.2). Agents of 0.4.0 expect receipts only from such a member. */
 export const confirmsMessages = 0xf0a4
 
 /** A sender says `asked` and `discarded`, a reader the others. The index is the number on the wire. */

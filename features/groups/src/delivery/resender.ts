@@ -9,14 +9,14 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { charterOf } from '../epochs/charter.ts'
 import type { Epoch } from '../epochs/epoch.ts'
 import * as limits from '../limits.ts'
-import { agentsOf, agentsWith } from '../member.ts'
+import { agentsOf } from '../member.ts'
 import { sentMsOf } from '../messages/letter.ts'
 import { sealLetter, type Unsealed } from '../messages/sealing.ts'
 import { type Changes, documentOf } from '../storage/group-records.ts'
 import { Copies } from './copies.ts'
 import type { MemberWork } from './member-work.ts'
 import { OwnProvenances } from './own-provenances.ts'
-import { confirmsMessages, encodeReceipts, type Receipt } from './receipts.ts'
+import { encodeReceipts, type Receipt } from './receipts.ts'
 
 export interface ResenderParts {
   readonly suite: CiphersuiteImpl
@@ -47,11 +47,8 @@ export class Resender {
   readonly #parts: ResenderParts
   readonly #copies: Copies
   #inquiries = new Map<AgentId, Inquiry>()
-  /** Members that have joined with an earlier version, and have sent receipts since. */
-  #upgraded: readonly AgentId[]
-  /** Readers that confirm messages, and have lost their place with a branch. */
+  /** Readers that have lost their place with a branch. */
   #stranded: readonly AgentId[]
-  #capable: { readonly epoch: string; readonly agents: ReadonlySet<AgentId> } | undefined
   #resentCount = 0
 
   constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>, parts: ResenderParts) {
@@ -68,22 +65,12 @@ export class Resender {
       },
       narrowed: (message) => this.provenances.narrowed(message),
     })
-    const read = (name: string) =>
-      work.records.decoded(loaded, name, () => documentOf<AgentId[]>(loaded, name)?.filter(Boolean))
-    this.#upgraded = read('upgraded') ?? []
-    this.#stranded = read('stranded') ?? []
+    const read = () => documentOf<AgentId[]>(loaded, 'stranded')?.filter(Boolean)
+    this.#stranded = work.records.decoded(loaded, 'stranded', read) ?? []
   }
 
   get unconfirmed(): number {
     return this.#copies.all.size
-  }
-
-  /** Whether a member is known to confirm and resend messages. Earlier versions do neither. */
-  confirms(agent: AgentId): boolean {
-    const { current } = this.#parts.epochs
-    if (this.#capable?.epoch !== current.id)
-      this.#capable = { epoch: current.id, agents: new Set(capableIn(current)) }
-    return this.#capable.agents.has(agent) || this.#upgraded.includes(agent)
   }
 
   sent(
@@ -103,13 +90,8 @@ export class Resender {
     { epoch, receipts }: { readonly epoch: string; readonly receipts: readonly Receipt[] },
     changes: Changes,
   ): Promise<void> {
-    const { clock, records } = this.#work
+    const { clock } = this.#work
     const { epochs, differs } = this.#parts
-    if (!this.confirms(from)) {
-      const { agents } = epochs
-      this.#upgraded = [...this.#upgraded, from].filter((agent) => agents.has(agent))
-      records.document('upgraded', this.#upgraded, changes)
-    }
     const missing = this.settle(from, receipts, changes)
     const inquiry = this.#inquiries.get(from)
     if (inquiry === undefined) return
@@ -152,12 +134,9 @@ export class Resender {
   /** Call this when an agent has joined or returned. */
   joined(agent: AgentId): void {
     if (this.#copies.idsFor(agent).length === 0) return
-    this.#work.plan(`joined ${agent}`, 0, async (changes) => {
-      if (!this.#parts.epochs.isMember || !this.#parts.epochs.agents.has(agent)) return
-      if (this.confirms(agent)) return this.#ask(agent, limits.inquiryMs, changes)
-      // It cannot say what it lacks, but it recognises what it has.
-      const kept = this.#copies.idsFor(agent).filter((id) => this.#copies.plaintextOf(id))
-      await this.#resend(agent, kept.slice(-limits.receiptsMax), changes)
+    this.#work.plan(`joined ${agent}`, 0, (changes) => {
+      const { isMember, agents } = this.#parts.epochs
+      if (isMember && agents.has(agent)) this.#ask(agent, limits.inquiryMs, changes)
     })
   }
 
@@ -172,9 +151,7 @@ export class Resender {
     const last = dropped.at(-1)
     if (last === undefined) return
     const { agents } = this.#parts.epochs
-    const before = agentsOf(last.state.ratchetTree)
-    const upgraded = this.#upgraded.filter((agent) => before.has(agent))
-    const known = new Set([...this.#stranded, ...upgraded, ...capableIn(last)])
+    const known = new Set([...this.#stranded, ...agentsOf(last.state.ratchetTree)])
     const isStranded = (one: AgentId) => !agents.has(one) && this.#copies.idsFor(one).length > 0
     this.#strand([...known].filter(isStranded), changes)
   }
@@ -203,13 +180,10 @@ export class Resender {
     const awaited = new Set<AgentId>()
     for (const { id, sentMs, readers } of this.#copies.all.values()) {
       const ageMs = clock.wallMs() - sentMs
-      // A message that came too late for a reader with receipts may have come too late for the others.
-      const mayBeLate =
-        !isMember && [...readers].some((one) => !removed.has(one) && this.#owesReceipt(one))
       for (const reader of readers) {
-        const keptMs = this.confirms(reader) ? limits.unconfirmedMs : limits.unconfirmableMs
+        const keptMs = agents.has(reader) ? limits.unconfirmedMs : limits.unconfirmableMs
         if (removed.has(reader)) this.#copies.settle(id, reader, changes)
-        else if (!isMember || ageMs > keptMs) this.#giveUp(id, reader, changes, mayBeLate)
+        else if (!isMember || ageMs > keptMs) this.#giveUp(id, reader, changes)
         // An agent whose addition was undone may be added again.
         else if (agents.has(reader)) awaited.add(reader)
       }
@@ -257,19 +231,14 @@ export class Resender {
     this.#work.post([reader], { kind: 'receipts', body: encodeReceipts(receipts) }, changes)
   }
 
-  #giveUp(id: string, reader: AgentId, changes: Changes, mayBeLate = false): void {
+  #giveUp(id: string, reader: AgentId, changes: Changes): void {
     this.#copies.settle(id, reader, changes)
-    if (this.#owesReceipt(reader) || (mayBeLate && this.#parts.epochs.agents.has(reader)))
+    if (this.#owesReceipt(reader))
       this.#work.gaps.add({ from: this.#work.self, to: reader, id, reason: 'unconfirmed' })
   }
 
-  /** No receipt is expected from an earlier version, or from an agent that has left or was removed. */
+  /** No receipt is expected from an agent that has left or was removed. */
   #owesReceipt(reader: AgentId): boolean {
-    const isMember = this.#parts.epochs.agents.has(reader)
-    return isMember ? this.confirms(reader) : this.#stranded.includes(reader)
+    return this.#parts.epochs.agents.has(reader) || this.#stranded.includes(reader)
   }
-}
-
-function capableIn({ state }: Epoch): AgentId[] {
-  return agentsWith(state, confirmsMessages)
 }

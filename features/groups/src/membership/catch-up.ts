@@ -6,7 +6,6 @@ import { emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { History } from '../branches/history.ts'
 import type { MemberWork } from '../delivery/member-work.ts'
-import { readMessage } from '../epochs/mls-message.ts'
 import { commitHelpersMax, commitWaitMs, strayMs } from '../limits.ts'
 import type { Changes } from '../storage/group-records.ts'
 import type { Epochs } from './epochs.ts'
@@ -20,8 +19,6 @@ export interface CatchUpParts {
   readonly history: History
   readonly reunion: Reunion
   readonly rivals: Rivals
-  /** Whether a member passes commits on and resends its messages. Earlier versions do neither. */
-  resends(agent: AgentId): boolean
 }
 
 export class CatchUp {
@@ -39,7 +36,7 @@ export class CatchUp {
   constructor(work: MemberWork, loaded: ReadonlyMap<string, Uint8Array>, parts: CatchUpParts) {
     this.#work = work
     this.#parts = parts
-    this.waiting = new WaitingFrames(work.records, loaded, (frame) => this.#dropped(frame))
+    this.waiting = new WaitingFrames(work.records, loaded)
     this.commits = new KeptCommits(work.records, loaded)
   }
 
@@ -85,12 +82,12 @@ export class CatchUp {
   }
 
   #seekCommits(changes: Changes): void {
-    const { epochs, resends } = this.#parts
+    const { epochs } = this.#parts
     if (this.waiting.all.length === 0 || !epochs.isMember) return
     this.#parts.rivals.check(this.waiting.all, changes)
     const { agents } = epochs
     const helpers = [...new Set([...this.waiting.senders, ...agents])]
-      .filter((agent) => agent !== this.#work.self && agents.has(agent) && resends(agent))
+      .filter((agent) => agent !== this.#work.self && agents.has(agent))
       .slice(0, commitHelpersMax)
     this.#work.post(helpers, { kind: 'commit-request', body: emptyBytes }, changes)
   }
@@ -112,15 +109,6 @@ export class CatchUp {
       (waiting === oldest && this.#ageOf(oldest) >= 2 * strayMs) ||
       (waiting.frame.kind === 'message' && history.has(waiting.frame.epoch))
     this.waiting.drop(isOver, changes)
-  }
-
-  #dropped({ from, frame }: WaitingFrame): void {
-    const { resends, epochs } = this.#parts
-    if (frame.kind !== 'message' || resends(from) || !epochs.agents.has(from)) return
-    const message = readMessage(frame.body)
-    if (message?.wireformat !== 'mls_private_message') return
-    const epoch = Number(message.privateMessage.epoch)
-    this.#work.gaps.add({ from, to: this.#work.self, epoch, reason: 'unreadable' })
   }
 
   #ageOf(frame: WaitingFrame): number {

@@ -107,13 +107,11 @@ export class Delivery {
       events.tell({ kind: 'split', by })
     }
     this.rivals = new Rivals(work, loaded, { ...member, epochs, found })
-    const resends = (agent: AgentId): boolean => this.resender.confirms(agent)
-    this.catchUp = new CatchUp(work, loaded, { ...member, epochs, resends, rivals: this.rivals })
+    this.catchUp = new CatchUp(work, loaded, { ...member, epochs, rivals: this.rivals })
     this.intake = new MessageIntake(work, loaded, {
       ...shared,
       epochs,
       events,
-      resends,
       hears: parts.hears,
       tenures: this.tenures,
       forwarder: this.#forwarder,

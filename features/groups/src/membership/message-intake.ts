@@ -37,8 +37,6 @@ export interface IntakeParts extends Pick<GroupParts, 'hears'> {
   readonly discarded: DiscardedCopies
   readonly forwarder: Forwarder
   readonly responder: OfferResponder
-  /** Whether a member resends its messages. */
-  resends(agent: AgentId): boolean
 }
 
 export class MessageIntake {
@@ -117,7 +115,7 @@ export class MessageIntake {
     { via, bytes }: { readonly via: AgentId; readonly bytes: number },
     changes: Changes,
   ): GroupFault | undefined {
-    const { epochs, events, confirmer, hears, resends } = this.#parts
+    const { epochs, events, confirmer, hears } = this.#parts
     const { self, gaps } = this.#work
     const { from, id } = message
     const type = events.isHandled(message.type) ? undefined : message.type
@@ -125,7 +123,7 @@ export class MessageIntake {
     const forwarding =
       via === from ? undefined : { by: via, sender: sender ?? { agent: from, certificates: [] } }
     const verdict = hears?.(from, type, bytes, forwarding) ?? true
-    if (verdict === 'later' && (via !== from || resends(from))) return 'group_letter_forbidden'
+    if (verdict === 'later') return 'group_letter_forbidden'
     confirmer.confirm(message, verdict === true ? 'stored' : 'refused', changes)
     gaps.close(from, id)
     this.#parts.discarded.arrived(message, via)

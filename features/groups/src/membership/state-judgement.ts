@@ -4,7 +4,7 @@
 // - A proof: the signed commits since the last common epoch. Both sides compare the two branches
 //   by the same rule, so at most one of them moves.
 // - The signature of an admin of this member's own charter, if there is no proof, because the
-//   commits are forgotten or the admin has an earlier version.
+//   commits are forgotten, or an earlier release has not stored them.
 
 import { compareBytes, emptyBytes, equalBytes, err, ok, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
@@ -189,7 +189,7 @@ function judgeWord(
     history.lineage.length < lineageLengthMax &&
     (epoch > groupContext.epoch || (isElder && !epochs.charter.admins.includes(self)))
   if (found !== 'theirs' && !isLost) return err('group_state_lesser')
-  // An admin with an earlier version may itself have been led to a false state.
+  // An admin may itself have been led to a false state while it had an earlier release.
   const [ours, theirs] = [agentsOf(ratchetTree), agentsOf(target.ratchetTree)]
   if (epochs.charter.removed.some((agent) => theirs.has(agent) && !ours.has(agent)))
     return err('group_state_held')

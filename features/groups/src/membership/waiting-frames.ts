@@ -20,17 +20,11 @@ export interface WaitingFrame {
 
 export class WaitingFrames {
   readonly #records: GroupRecords
-  readonly #dropped: ((waiting: WaitingFrame) => void) | undefined
   #frames: WaitingFrame[] = []
   #count = 0
 
   /** Begins with the frames that were waiting when the agent was last stopped. */
-  constructor(
-    records: GroupRecords,
-    loaded: ReadonlyMap<string, Uint8Array>,
-    dropped?: (waiting: WaitingFrame) => void,
-  ) {
-    this.#dropped = dropped
+  constructor(records: GroupRecords, loaded: ReadonlyMap<string, Uint8Array>) {
     this.#records = records
     for (const key of [...loaded.keys()].filter((name) => name.startsWith('waiting/')).sort()) {
       this.#count = Math.max(this.#count, Number.parseInt(key.slice(8), 10) + 1 || 0)
@@ -69,7 +63,7 @@ export class WaitingFrames {
 
   /** Gives frames up. */
   drop(isGone: (waiting: WaitingFrame) => boolean, changes: Changes): void {
-    for (const waiting of this.#remove(isGone, changes)) this.#dropped?.(waiting)
+    this.#remove(isGone, changes)
   }
 
   /** Removes and returns the frames that are due in the epoch, in the order in which they have arrived. */

@@ -10,22 +10,17 @@ import type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 import { decryptWithLabel, encryptWithLabel } from 'ts-mls/crypto/hpke.js'
 import type { LeafNode } from 'ts-mls/leafNode.js'
 
-/** Among the capabilities of a leaf whose agent can read these letters (RFC 9420 §7.2, §17.3). */
+/** Among the capabilities of a leaf (RFC 9420 §7.2, §17.3). Agents of 0.4.0 seal letters only for such a leaf. */
 export const personalLetters = 0xf0a3
 
 const version = 2
 const label = 'myelin personal letter'
 
-/**
- * A leaf that an earlier version has made gets the letter as it is. Then only the transport keeps
- * it from the other members.
- */
 export async function sealPersonal(
   letter: Uint8Array,
   { reader, state }: { readonly reader: LeafNode; readonly state: ClientState },
   { hpke }: CiphersuiteImpl,
 ): Promise<Uint8Array> {
-  if (!reader.capabilities.extensions.includes(personalLetters)) return letter
   const key = await hpke.importPublicKey(reader.hpkePublicKey)
   const { enc, ct } = await encryptWithLabel(key, label, state.groupContext.groupId, letter, hpke)
   return new ByteWriter().u8(version).bytes16(enc).put(ct).finish()

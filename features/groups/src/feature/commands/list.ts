@@ -24,8 +24,7 @@ export const groupList = defineCommand({
         String(unread),
       ])
       yield* output.table([['NAME', 'GROUP', 'MEMBERS', 'EPOCH', 'UNREAD'], ...rows])
-      // The running agent may have an earlier version.
-      for (const { name, gaps = [], successor } of groups) {
+      for (const { name, gaps, successor } of groups) {
         const { length } = gaps
         if (length > 0 && successor === undefined)
           yield `undelivered messages in ${printable(name)}: ${length}; --json lists them as "gaps"`
