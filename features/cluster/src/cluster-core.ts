@@ -32,7 +32,7 @@ import type { MemberTransfers } from './member-transfers.ts'
 import { wishFor } from './pbft-wishes.ts'
 import { RaftPeers } from './raft-peers.ts'
 
-/** A frame of this one byte says that a large one follows. Earlier versions ignore it. */
+/** A frame of this one byte says that a large one follows. */
 const largeFrameNotice = 0xf6
 
 type IsWanted = (members: Membership) => boolean

@@ -3,7 +3,7 @@
 // Founders that were told different things have different origins. Those that were told the same as
 // the founders of an earlier cluster get another identity: a hash of the first command, which has the
 // time in it. Until then, a member of the earlier one says that it has seen them with its identity.
-// A member of an earlier version has neither, and is believed as it always was.
+// A cluster that an earlier release has founded has no origin, and gets its identity later.
 
 import { type Clock, concatBytes, hexEncode, type Random, utf8Encode } from '@myelin/base'
 import { nodesOf } from '@myelin/consensus'
@@ -36,8 +36,7 @@ export interface ClusterIdentityParts {
 }
 
 interface Heard {
-  /** Undefined for an agent of an earlier version. */
-  readonly head: Head | undefined
+  readonly head: Head
   readonly atMs: number
 }
 
@@ -94,19 +93,16 @@ export class ClusterIdentity {
   }
 
   send(to: string, frame: Uint8Array, carriage?: Carriage): void {
-    const { lanes } = this.#parts
-    const heard = this.#lately(to)
-    if (heard === undefined) lanes.send(to, this.#headFor(to))
-    lanes.send(to, heard?.head ? concatBytes(this.#headFor(to), frame) : frame, carriage)
+    this.#parts.lanes.send(to, concatBytes(this.#headFor(to), frame), carriage)
   }
 
   /** Returns the frame without its head. It may be empty. */
   take(from: string, bytes: Uint8Array): Uint8Array {
     const [head, frame] = readHead(bytes)
-    // A frame without a head belongs to the one that came before it.
-    if (head === undefined && this.#lately(from)?.head !== undefined) return frame
+    // Until it has had a frame of this agent, a member of 0.4.0 sends its head before the frame.
+    if (head === undefined) return frame
     this.#heard.set(from, { head, atMs: this.#parts.clock.monotonicMs() })
-    if (head?.identity === undefined || this.isForeign(from)) return frame
+    if (head.identity === undefined || this.isForeign(from)) return frame
     if (this.#parts.notes.kind.identity === undefined) this.#learn(from, head)
     const isWitness = this.#witness(from)
     if (isWitness && frame.length === 0 && !head.isWitness) this.#announce([from])
@@ -120,7 +116,7 @@ export class ClusterIdentity {
     const { origin, identity, tolerates, witnessed = [] } = notes.kind
     if (tolerates === 'lies') return
     this.#announce(this.#others.filter((one) => !witnessed.includes(one)))
-    // An earlier version has founded the cluster. When none is left, its first member names it.
+    // An earlier version has founded the cluster. When all members are there, the first one names it.
     const isNameless = (one: string) => {
       const head = this.#lately(one)?.head
       return head !== undefined && head.origin === undefined && head.identity === undefined
@@ -135,7 +131,7 @@ export class ClusterIdentity {
     const status = this.#parts.status()
     if (status === undefined || identity === undefined || !this.#members.includes(from)) return
     const sayers = this.#others.filter(
-      (one) => !this.isForeign(one) && this.#lately(one)?.head?.identity === identity,
+      (one) => !this.isForeign(one) && this.#lately(one)?.head.identity === identity,
     )
     if (status.tolerates === 'lies') {
       if (sayers.length > faultyOf(status)) this.#adopt({ identity })
@@ -161,7 +157,7 @@ export class ClusterIdentity {
     const { identity, tolerates, witnessed = [] } = notes.kind
     if (witnessed.includes(member)) return true
     if (tolerates === 'lies' || identity === undefined) return false
-    if (this.#lately(member)?.head?.identity !== identity || !this.#members.includes(member))
+    if (this.#lately(member)?.head.identity !== identity || !this.#members.includes(member))
       return false
     const kept = rememberedMax + this.#members.length
     void notes.note({ witnessed: [...witnessed, member].slice(-kept) })

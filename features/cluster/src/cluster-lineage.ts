@@ -1,5 +1,5 @@
 // Tells clusters with the same members apart. One that was recovered, or founded under a name, has a
-// lineage, and takes only frames that carry it. Earlier versions ignore such frames.
+// lineage, and takes only frames that carry it.
 //
 //   frame   f2 · lineage(8 bytes) · the frame of the protocol
 

@@ -1,5 +1,4 @@
-// The head of a frame, which says to which cluster its sender belongs. Earlier versions ignore such
-// frames, so they get a head without a frame, and the frame without a head. Pure.
+// The head of a frame, which says to which cluster its sender belongs. Pure.
 //
 //   frame   f5 · origin(8 bytes) · identity(8 bytes) · flags(u8) · any other frame, or nothing
 //

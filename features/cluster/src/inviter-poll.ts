@@ -1,6 +1,6 @@
 // Whom an agent obeys that knows no member, because it joins without `from`. It asks all its peers about
 // each one that writes to it, and obeys that one only if no member of a Raft cluster disowns it. So
-// with two clusters in reach it joins neither. Agents in no cluster and earlier versions do not answer.
+// with two clusters in reach it joins neither. Agents in no cluster do not answer.
 //
 //   question   f7 · the id of the peer
 //   answer     f9 from a member of a cluster that lacks it, else f8 · the id of the peer

@@ -11,9 +11,6 @@ export const rollMs = 2000
 /** A member that was not heard for this long, in ms, counts as unreachable. */
 export const silenceMs = 5000
 
-/** The same for a member of PBFT that answers no questions. Idle, it speaks every 5 s. */
-export const earlierSilenceMs = 12_000
-
 /** How long the members get to find each other after a start, in ms. */
 export const startGraceMs = 10_000
 

@@ -8,7 +8,7 @@ import type { Fabric } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { noticeMs } from './limits.ts'
 
-/** Frames of one byte: data is on its way, or all has arrived. Earlier versions ignore both. */
+/** Frames of one byte: data is on its way, or all has arrived. */
 const notices = { sending: 0xfb, done: 0xfc } as const
 
 export interface MemberTransfersParts {

@@ -1,6 +1,6 @@
 // Whose frames a member of Raft takes. One that was away, has lost its log or waits to be added may
 // not know the leader of today. So when an unknown peer writes, it asks the members that it knows,
-// and believes the leader that they name. Earlier versions ignore both frames.
+// and believes the leader that they name.
 //
 //   question   f0
 //   answer     f1 · the id of the leader

@@ -7,7 +7,7 @@ import { nodesOf } from '@myelin/consensus'
 import type { ClusterKind } from '@myelin/engines/replicas'
 import { faultyOf } from './cluster-members.ts'
 import type { CoreStatus } from './cluster-status.ts'
-import { answersMs, earlierSilenceMs, rollMs, silenceMs, startGraceMs } from './limits.ts'
+import { answersMs, rollMs, silenceMs, startGraceMs } from './limits.ts'
 import {
   bareAnswer,
   decodeRoll,
@@ -185,11 +185,9 @@ export class RollCall implements Disposable {
   }
 
   #isSilent(member: string): boolean {
-    const { clock, kind } = this.#parts
-    const nowMs = clock.monotonicMs()
+    const nowMs = this.#parts.clock.monotonicMs()
     const lastMs = Math.max(this.#heardMs.get(member) ?? 0, this.#expectedMs.get(member) ?? nowMs)
-    const isEarlier = kind().tolerates === 'lies' && !this.#answers.has(member)
-    return nowMs - lastMs > (isEarlier ? earlierSilenceMs : silenceMs)
+    return nowMs - lastMs > silenceMs
   }
 
   #others({ members }: CoreStatus): readonly string[] {

@@ -1,4 +1,4 @@
-// How a member asks another one where it stands. Earlier versions ignore both frames. Pure.
+// How a member asks another one where it stands. Pure.
 //
 //   question   f3 · committed(u53) · lineage in hex
 //   answer     f4 · standing(u8) · flags(u8) · committed(u53) · last term(u53) · last index(u53) · absent ids, with spaces

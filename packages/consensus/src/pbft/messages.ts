@@ -109,7 +109,7 @@ export type PbftMessage =
   | { readonly kind: 'state'; readonly sequence: number; readonly state: Uint8Array }
   /** Tells one that is in an earlier epoch how that has ended. */
   | { readonly kind: 'succession'; readonly succession: Succession }
-  /** The sender would give up this view if others did. Earlier versions ignore it, and give up without asking. */
+  /** The sender would give up this view if others did. */
   | { readonly kind: 'suspect'; readonly view: number }
 
 /** One kind of message. */

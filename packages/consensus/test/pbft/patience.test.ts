@@ -52,21 +52,10 @@ test('one member cannot replace the primary, and suspicions far apart do not add
   assert.equal(node.view, 1)
 })
 
-test('members of an earlier version, which ignore suspicions, follow the view change', () => {
-  const cluster = new TestCluster()
-  cluster.deliver = (post) => {
-    const isIgnored = post.message.kind === 'suspect' && [post.from, post.to].includes('d')
-    return isIgnored ? [] : without('a')(post)
-  }
-  cluster.get('b').node.propose(Uint8Array.of(1))
-  cluster.run(40)
-  assert.deepEqual(cluster.get('d').journal.commands, [1])
-})
-
 test('the view change of one member counts beside the suspicion of another', () => {
   const cluster = new TestCluster()
   cluster.deliver = (post) => (post.message.kind === 'suspect' ? [] : without('a')(post))
-  // Like an earlier version, d gives up the view without the others.
+  // Only d gives up the view.
   for (const from of ['a', 'b']) cluster.get('d').node.step(from, { kind: 'suspect', view: 0 })
   cluster.run(10)
   assert.deepEqual(viewsOf(cluster), [0, 0, 0, 1])

@@ -45,7 +45,6 @@ export const clusterStart = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<ClusterMethods>(options)
     const members = [...operands.member]
-    // Daemons of earlier versions know only "lies".
     const tolerates = options.tolerates === 'byzantine' ? 'lies' : (options.tolerates ?? 'crashes')
     if (tolerates !== 'crashes' && tolerates !== 'lies')
       throw usageError(`--tolerates must be crashes or byzantine, not "${tolerates}"`)
