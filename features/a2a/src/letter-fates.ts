@@ -21,8 +21,7 @@ export async function followLetters(
   while (ids.length > 0) {
     const assistant = await desk(caller)
     const asked = ids.splice(0, lettersAskedMax)
-    // An agent of version 0.1 tells only of the latest letters.
-    const { sent } = await assistant.status({ sent: asked }).catch(() => assistant.status())
+    const { sent } = await assistant.status({ sent: asked })
     if (!book.database.isOpen) return
     for (const letter of sent) {
       const task = marks.waitingFor(letter.id, underway.get(letter.id))

@@ -117,7 +117,7 @@ export class LetterMarks {
     return this.#get(`notice ${id}`) !== undefined
   }
 
-  /** An agent of version 0.1 does not tell `replyTo`, and its server has noted only threads. */
+  /** Version 0.1 has stored letters without `replyTo`, and tasks with only their threads. */
   #byThread({ thread, replyTo }: LetterLine) {
     const mark = this.#get(`thread ${thread}`)
     const stored = mark && this.#book.get(mark.task)

@@ -9,7 +9,6 @@ import {
   type LetterLine,
   letterTextBytesMax,
   letterWaitMsMax,
-  unframeLetter,
 } from '@myelin/assistants'
 import { type Clock, describeError, KeyedMutex, type Logger, sleep, utf8Length } from '@myelin/base'
 import { followLetters } from './letter-fates.ts'
@@ -158,8 +157,7 @@ export class LetterWorkers implements Disposable {
       const { task } = match
       const [letter] = await assistant.read([id])
       if (!book.database.isOpen) return
-      // An agent of version 0.1 tells only the framed text.
-      giveAnswer(task, line, letter?.text ?? unframeLetter(letter?.framed ?? ''))
+      giveAnswer(task, line, letter?.text ?? '')
       const { status, artifacts = [] } = task.task ?? {}
       const state = status?.state
       const isResult = artifacts.some(({ artifactId }) => artifactId === id)

@@ -67,9 +67,7 @@ class TestDesk {
       }
       return { letters: this.#waiting.splice(0), unread: 0 }
     },
-    read: async ([id = '']: readonly string[]) => [
-      { framed: `Letter ${id} from reviewer@laptop\n| ${this.#texts.get(id)}` },
-    ],
+    read: async ([id = '']: readonly string[]) => [{ text: this.#texts.get(id) }],
     shown: async () => {},
     status: async ({ done = [], sent = [] }: Parameters<Assistant['status']>[0] = {}) => {
       this.done.push(...done)

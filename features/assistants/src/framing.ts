@@ -93,13 +93,6 @@ export function splitFrame(framed: string): { readonly head: string[]; readonly 
   return { head: lines.slice(0, start), body: lines.slice(start) }
 }
 
-/** Takes the displayed text out of a framed letter. */
-export function unframeLetter(framed: string): string {
-  return splitFrame(framed)
-    .body.map((line) => line.slice(quoteMark.length))
-    .join('\n')
-}
-
 /** The first digits of an id. They are enough to name a letter within one mailbox. */
 export function shortId(id: string): string {
   return id.slice(0, 8)

@@ -65,7 +65,6 @@ export {
   frameText,
   shortId,
   showAge,
-  unframeLetter,
 } from './framing.ts'
 export {
   conflictsOf,

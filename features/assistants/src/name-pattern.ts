@@ -27,13 +27,6 @@ export function nameMatcher(pattern: string): (name: string) => boolean {
   }
 }
 
-/** A pattern that matches at least the same characters, and has no wildcard but the star. */
-export function withStarsOnly(pattern: string): string {
-  const pieces = pattern.split(brackets)
-  const starred = pieces.map((piece, i) => (i % 2 === 1 ? '?' : piece)).join('')
-  return starred.replace(/[*?]*\?[*?]*/g, '*')
-}
-
 export function isWild(name: string): boolean {
   return /[*?[]/.test(name)
 }

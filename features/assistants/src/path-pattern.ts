@@ -3,7 +3,7 @@
 // ignored, as macOS and Windows do, because a clone of the project may be there.
 
 import { alternativesMax } from './limits.ts'
-import { isWild, nameMatcher, namesOverlap, withStarsOnly } from './name-pattern.ts'
+import { isWild, nameMatcher, namesOverlap } from './name-pattern.ts'
 
 /** The innermost braces with a comma. Those without one are part of a name. */
 const choice = /\{((?:[^{},]|\{[^{},]*\})*,(?:[^{}]|\{[^{},]*\})*)\}/u
@@ -55,15 +55,6 @@ export function alternativesOf(pattern: string): string[] | undefined {
     if (found.size > alternativesMax || steps > 8 * alternativesMax) return undefined
   }
   return [...found]
-}
-
-/** Patterns that cover the same files for version 0.1, which knows no wildcards but stars. */
-export function starPatterns(pattern: string): string[] {
-  const all = (alternativesOf(pattern) ?? ['**']).flatMap((one) => [
-    ...(one.includes('[') ? [one] : []),
-    partsOf(one).map(withStarsOnly).join('/'),
-  ])
-  return [...new Set(all)]
 }
 
 function partsOf(pattern: string): string[] {

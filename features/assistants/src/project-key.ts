@@ -2,7 +2,7 @@
 // no root commit, a new one has no remote, and a fork has another. So a key is a name for people
 // with hashes of all facts that are known, as in `shop#r3f2a9c01d4.u77b0e1c2aa`, and two keys are
 // compared by the best facts that both have. Where these decide nothing, the names do, so that
-// leases rather conflict. A key without hashes is a bare name, which is all that version 0.1 knows.
+// leases rather conflict. A key without hashes is a bare name.
 
 import { hexEncode, RecentMap, utf8Encode, utf8Length } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'

@@ -7,7 +7,6 @@ import type { Presence } from './assistant.ts'
 import { type Author, authorOf, ownerOfMachine, type Place } from './credentials.ts'
 import { agentId, type Lease, leaseSchema, readLease } from './leases.ts'
 import { leasesToldMax, rosterEntriesMax, taskBytesMax, unreadMax } from './limits.ts'
-import { starPatterns } from './path-pattern.ts'
 import { firstLine, withinBytes } from './plain-text.ts'
 import { isBareName, projectName } from './project-key.ts'
 
@@ -91,9 +90,7 @@ export function writeRoster(
     seats: assistants
       .slice(0, rosterEntriesMax)
       .map(({ task, ...entry }) => entryType.encode(task ? { ...entry, task } : entry)),
-    leases: [...leases, ...leases.slice(0, leasesToldMax).flatMap(copiesOf)]
-      .slice(0, leasesToldMax)
-      .map((lease) => leaseType.encode(lease)),
+    leases: leases.slice(0, leasesToldMax).map((lease) => leaseType.encode(lease)),
   }
 }
 
@@ -136,18 +133,7 @@ export function readRoster(
   return { host, ...place.value, assistants: found, leases: withoutCopies(kept) }
 }
 
-/**
- * Version 0.1 compares projects as text, and knows no wildcards but stars. So a lease is told again
- * in these terms. Such a machine then respects it, and asks this one for leases of the project.
- */
-function copiesOf(lease: Lease): Lease[] {
-  if (isBareName(lease.project)) return []
-  const project = projectName(lease.project)
-  return starPatterns(lease.pattern)
-    .filter(leaseSchema.pattern.accepts)
-    .map((pattern) => ({ ...lease, project, pattern }))
-}
-
+/** A machine with 0.4.0 sends each lease again under the bare name of its project. */
 function withoutCopies(leases: readonly Lease[]): Lease[] {
   const textOf = ({ holder, fence, project }: Lease) => `${holder} ${fence} ${projectName(project)}`
   const copied = new Set(leases.filter(({ project }) => !isBareName(project)).map(textOf))

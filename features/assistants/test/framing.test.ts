@@ -3,7 +3,13 @@ import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
 import * as fc from 'fast-check'
 import { anyCharacter } from '../../../lab/fuzz/any-character.ts'
-import { firstLine, frameLetter, type Letter, plainText, unframeLetter } from '../src/index.ts'
+import { quoteMark, splitFrame } from '../src/framing.ts'
+import { firstLine, frameLetter, type Letter, plainText } from '../src/index.ts'
+
+const unframeLetter = (framed: string) =>
+  splitFrame(framed)
+    .body.map((line) => line.slice(quoteMark.length))
+    .join('\n')
 
 const letter: Letter = {
   id: '1a2b3c4d'.repeat(4),

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { posix } from 'node:path'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
-import { fileMatcher, patternsOverlap, starPatterns } from '../../src/path-pattern.ts'
+import { fileMatcher, patternsOverlap } from '../../src/path-pattern.ts'
 
 const atom = fc.constantFrom('a', 'b', 'c', '*', '?', '[ab]', '[b-c]', '{a,bc}')
 const name = fc
@@ -15,14 +15,13 @@ const names = [
   ...new Set(letters.flatMap((x) => letters.flatMap((y) => letters.map((z) => x + y + z)))),
 ].slice(1)
 
-test('patterns that match one name overlap, also in the terms of version 0.1', {
+test('patterns that match one name overlap', {
   tags: ['slow'],
 }, async () => {
   const property = fc.property(name, name, (one, other) => {
     const common = names.some((x) => posix.matchesGlob(x, one) && posix.matchesGlob(x, other))
     if (!common) return
     assert.ok(patternsOverlap(one, other.toUpperCase()) && patternsOverlap(other, one))
-    assert.ok(starPatterns(one).some((pattern) => patternsOverlap(pattern, other)))
   })
   await fc.assert(property, { seed: 7, numRuns: 200 })
 })

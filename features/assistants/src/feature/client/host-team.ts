@@ -1,7 +1,6 @@
 // Reaches the team at the agent of this machine.
 
 import { existsSync } from 'node:fs'
-import { MyelinError } from '@myelin/base'
 import { CliError, type MethodTypes } from '@myelin/command'
 import type { AssistantMethods } from '../control/assistant-protocol.ts'
 import type { TeamMethods } from '../control/team-protocol.ts'
@@ -22,23 +21,11 @@ export function requireHost(host: AgentHost, environment: HostRequest['environme
   )
 }
 
-/** Starts the agent if necessary. Throws `CLI_RUNNING` if one from before an upgrade is still running. */
+/** Starts the agent if necessary. */
 export async function connectTeam<More extends MethodTypes<More> = Record<never, never>>(
   host: AgentHost,
   environment: HostRequest['environment'],
 ): Promise<TeamConnection & AgentConnection<More>> {
   const control = await connectHost<Methods>(host, { home: undefined, environment })
-  try {
-    await control.call('team-list', {})
-    return control as TeamConnection & AgentConnection<More>
-  } catch (cause) {
-    await control[Symbol.asyncDispose]()
-    const isUnknown =
-      cause instanceof MyelinError && cause.code === 'NODE_CONTROL' && cause.kind === 'usage'
-    if (!isUnknown) throw cause
-    const problem = 'the running agent has Myelin 0.1.0, which knows no teams'
-    throw new CliError('CLI_RUNNING', `${problem}; stop it with "myelin down", and try again`, {
-      cause,
-    })
-  }
+  return control as TeamConnection & AgentConnection<More>
 }

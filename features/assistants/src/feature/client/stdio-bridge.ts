@@ -15,8 +15,6 @@ export interface BridgeOptions {
   readonly output: Writable
   /** The parameters with which the assistant joins. */
   readonly newcomer: Readonly<Record<string, string | number | boolean>>
-  /** The same for an agent of version 0.1, which may still run after an upgrade. */
-  readonly earlierNewcomer?: BridgeOptions['newcomer']
   /** Returns the path of the control socket, after starting the agent if necessary. */
   reach(): Promise<string>
   /** Called with a problem that the user should see. */
@@ -75,8 +73,7 @@ class BridgedSession {
   }
 
   async #connect(forMs: number): Promise<void> {
-    const { earlierNewcomer, note, reach } = this.#options
-    let { newcomer } = this.#options
+    const { newcomer, note, reach } = this.#options
     const endMs = performance.now() + forMs
     let noted = ''
     while (!this.#isEnded) {
@@ -89,10 +86,6 @@ class BridgedSession {
         return
       } catch (error) {
         const reason = isError(error) ? error.message : String(error)
-        if (earlierNewcomer && newcomer !== earlierNewcomer && /has no parameter/.test(reason)) {
-          newcomer = earlierNewcomer
-          continue
-        }
         if (reason !== noted) note(reason)
         noted = reason
         if (performance.now() > endMs) this.#refuse(reason)

@@ -1,6 +1,5 @@
 // The process behind `myelin mcp`: it finds out who the assistant is and where its agent listens.
 
-import { basename } from 'node:path'
 import { ancestors, callerOf } from './ancestors.ts'
 import type { AssistantsCommandHost } from './command-host.ts'
 import { reachHost } from './host-agent.ts'
@@ -34,7 +33,6 @@ export async function serveAssistant(options: StdioServerOptions): Promise<void>
     input: process.stdin,
     output: process.stdout,
     newcomer: { ...newcomer, folder, session: process.pid, ...(project && { project }) },
-    earlierNewcomer: { ...newcomer, project: project || basename(folder) || 'root' },
     reach: async () => host.controlSocket(await reachHost(host, { home, environment })),
     note,
   })

@@ -1,7 +1,6 @@
 // myelin lease check: tells whether other assistants have reserved files.
 
 import { execFileSync } from 'node:child_process'
-import { basename } from 'node:path'
 import { describeError, mib } from '@myelin/base'
 import type { DefineCommand } from '@myelin/command'
 import { CliError, defineCommand, printable, usageError } from '@myelin/command'
@@ -9,7 +8,6 @@ import type { Lease } from '../../leases.ts'
 import type { AssistantsCommandHost } from '../client/command-host.ts'
 import { hostHome } from '../client/host-home.ts'
 import type { AssistantMethods } from '../control/assistant-protocol.ts'
-import { checkoutAround } from '../project/checkout.ts'
 
 type Wish = AssistantMethods['assistant-leases']['params']
 
@@ -57,10 +55,7 @@ export const leaseCheck = define({
     let warning: string | undefined
     try {
       for (const part of inParts(paths, files)) {
-        const { leases, note } = await ask({ ...about, ...part }).catch((error: unknown) => {
-          if (!/has no parameter/.test(describeError(error))) throw error
-          return ask(inEarlierTerms({ ...about, ...part }))
-        })
+        const { leases, note } = await ask({ ...about, ...part })
         warning ??= note
         for (const one of leases) found.set(`${one.holder} ${one.project} ${one.pattern}`, one)
       }
@@ -87,12 +82,6 @@ export const leaseCheck = define({
 function* inParts(paths: string[], files: string[]): Iterable<Pick<Wish, 'paths' | 'files'>> {
   for (let at = 0; at < Math.max(paths.length, files.length); at += partLength)
     yield { paths: paths.slice(at, at + partLength), files: files.slice(at, at + partLength) }
-}
-
-/** An agent of version 0.1 may still run after an upgrade. It knows the names of folders. */
-function inEarlierTerms({ folder = '', files = [], paths, ...rest }: Wish): Wish {
-  const project = rest.project ?? basename(checkoutAround(folder)?.top ?? folder)
-  return { ...rest, project, paths: [...paths, ...files] }
 }
 
 /** Both names of a renamed file count, and no setting of git hides a file or a submodule. */

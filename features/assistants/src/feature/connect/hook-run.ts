@@ -110,13 +110,10 @@ function newsOf(call: HookCall, above: readonly Ancestor[] | undefined) {
     project: basename(folder),
     isPrompted: event === 'prompt' && isFromPerson(input),
   }
-  const callWith = (wish: NewsWish) =>
-    host.callAgent<AssistantMethods, 'assistant-news'>(home, 'assistant-news', wish)
   const askOnce = (wish: NewsWish) =>
-    callWith({ ...wish, hook: process.pid }).catch((error: unknown) => {
-      // An agent of version 0.1 may still run after an upgrade.
-      if (!describeError(error).includes('has no parameter')) throw error
-      return callWith(wish)
+    host.callAgent<AssistantMethods, 'assistant-news'>(home, 'assistant-news', {
+      ...wish,
+      hook: process.pid,
     })
   return async (waitMs: number, patienceMs: number): Promise<News | undefined> => {
     const wish = waitMs === 0 ? about : { ...about, waitMs }

@@ -25,7 +25,7 @@ export function chooseKeeper(
   )
 }
 
-/** Version 0.1 would take each key of a project for a project of its own. */
+/** Machines with 0.4.0 choose only among these, and all have to choose the same keeper. */
 function knowsKeys({ assistants }: KnownMachine): boolean {
   return assistants.some(({ author }) => author.projectKey !== undefined)
 }

@@ -91,7 +91,7 @@ export class LeaseKeeper {
           'only a machine of the same owner, or an accepted one, can lease for its assistants',
         )
       const { isHeld, leases } = this.#decide(call, asker)
-      // Version 0.1 believes a refusal only if it names the project by the asker's own word.
+      // The answer names the project by the asker's own word.
       const { project } = keyOf(call)
       return { isHeld, leases: leases.map(({ isForeign: _, ...lease }) => ({ ...lease, project })) }
     })

@@ -30,7 +30,7 @@ interface Failure {
 }
 
 const answerMs = 10_000
-/** A machine that is still starting answers soon. One of an earlier release never does. */
+/** A machine that is still starting answers soon. */
 const againFirstMs = 500
 const againMaxMs = 10 * 60_000
 
