@@ -1,12 +1,10 @@
 // The published names of `myelin/privacy/sphinx`.
 
 export {
-  answerNtor,
   answerReplyBlock,
   type BlindedHop,
   type BlindedRoute,
   blindedSecret,
-  callNtor,
   createBlindedRoute,
   createLightningFailure,
   createLightningOnion,
@@ -19,9 +17,6 @@ export {
   type LightningFailure,
   type LightningFault,
   type LightningHop,
-  type NtorCall,
-  type NtorOutcome,
-  type NtorTerms,
   type OpenedHop,
   type OpenedOnion,
   type OpenedSphinx,

@@ -153,7 +153,6 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/dark/src/address.ts': 'checksums of public keys',
   'features/credentials/src/feature/visit.ts': 'the hash of a public key',
   'packages/authority/src/anonymous/credential-desk.ts': 'certificates of issuers',
-  'features/privacy/src/sphinx/ntor.ts': 'the id and the public key of a relay',
   'features/htx/src/tls/server-choice.ts': 'the fields of a ServerHello, which is not encrypted',
   'packages/session/src/handshake/newest-records.ts': 'public keys',
   'packages/session/src/handshake/resumptions.ts': 'our own peer record, as it was and as it is',

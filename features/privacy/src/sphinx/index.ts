@@ -1,6 +1,6 @@
 /**
  * Sphinx packets of other networks: those of Katzenpost's mixnet with reply blocks, and the onions and
- * blinded routes of Lightning. Also the key exchange of Tor's circuits, ntor v3.
+ * blinded routes of Lightning.
  */
 
 export {
@@ -42,4 +42,3 @@ export {
   openLightningOnion,
   withLength,
 } from './lightning-onion.ts'
-export { answerNtor, callNtor, type NtorCall, type NtorOutcome, type NtorTerms } from './ntor.ts'
