@@ -62,10 +62,8 @@ export {
 } from './keys/signing-key.ts'
 export {
   type IdentityKey,
-  loadStaticKey,
   ownerOfStaticKey,
   type StaticKeyFile,
-  saveStaticKey,
   sealStaticKey,
   unsealStaticKey,
 } from './keys/static-key-file.ts'

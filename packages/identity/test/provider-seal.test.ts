@@ -4,14 +4,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { memoryStore, systemRandom } from '@myelin/base/system'
-import {
-  AgentKeys,
-  loadStaticKey,
-  openHomeKey,
-  sealHome,
-  sealStaticKey,
-  unsealStaticKey,
-} from '@myelin/identity'
+import { AgentKeys, openHomeKey, sealHome, sealStaticKey, unsealStaticKey } from '@myelin/identity'
 
 const keys = AgentKeys.generate(systemRandom)
 const file = (passphrase?: string) => ({
@@ -32,7 +25,6 @@ test('a static key opens with the identity key, and with the passphrase where th
   const refused = { code: 'IDENTITY_PASSPHRASE' }
   await assert.rejects(unsealStaticKey(keys, { ...place, passphrase: 'two' }), refused)
   await assert.rejects(unsealStaticKey(AgentKeys.generate(systemRandom), place), refused)
-  await assert.rejects(loadStaticKey(place), refused)
 })
 
 test('two seals of one key have nothing in common', { tags: ['slow'] }, async () => {

@@ -5,7 +5,6 @@
 import { base64urlDecode, base64urlEncode, type Random, type Store, utf8Encode } from '@myelin/base'
 import { wipe, X25519KeyPair } from '@myelin/crypto'
 import { type AgentId, parseAgentId } from '../agent-id.ts'
-import { IdentityError } from '../errors.ts'
 import {
   type KeyDocument,
   keyFileError,
@@ -97,48 +96,18 @@ export async function unsealStaticKey(
   return { staticKey: openKey(document, { ...file, passphrase }), wasOpen: false }
 }
 
-/** Encrypts the key with the passphrase only. An existing file is replaced atomically. */
-export async function saveStaticKey(
-  agent: AgentId,
-  staticKey: X25519KeyPair,
-  file: StaticKeyFile & { readonly random: Random },
-): Promise<void> {
-  await writeStaticKey(agent, staticKey, file)
-}
-
 async function writeStaticKey(
   agent: AgentId,
   staticKey: X25519KeyPair,
   { store, path, passphrase, random, isNew }: NewStaticKeyFile,
-  providerSalt?: string,
+  providerSalt: string,
 ): Promise<void> {
   const secret = staticKey.exportSecret()
   const sealed = sealSecret(secret, { passphrase, random, associatedData: utf8Encode(agent) })
   wipe(secret)
   const head = { format: formatName, version: 1, agent } as const
-  const document: StaticKeyDocument = {
-    ...head,
-    ...(providerSalt === undefined ? {} : { providerSalt }),
-    ...sealed,
-  }
+  const document: StaticKeyDocument = { ...head, providerSalt, ...sealed }
   await writeKeyDocument(store, path, document, { isNew })
-}
-
-/**
- * Reads what `saveStaticKey` has written. Resolves with undefined if there is no file. Throws
- * `IDENTITY_KEY_FILE` or `IDENTITY_PASSPHRASE`.
- */
-export async function loadStaticKey(
-  file: StaticKeyFile,
-): Promise<{ agent: AgentId; staticKey: X25519KeyPair } | undefined> {
-  const { store, path } = file
-  const document = await readKeyDocument(store, path, formatName)
-  if (document === undefined) return undefined
-  if (document.providerSalt !== undefined && document.providerSalt !== '') {
-    const message = `${path} is protected by the provider of its identity key; open it with that provider`
-    throw new IdentityError('IDENTITY_PASSPHRASE', message, { kind: 'usage' })
-  }
-  return { agent: ownerOf(document, path), staticKey: openKey(document, file) }
 }
 
 function ownerOf(document: Readonly<Record<string, unknown>>, path: string): AgentId {

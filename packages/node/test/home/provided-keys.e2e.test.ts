@@ -12,11 +12,10 @@ import { softwareTpm, tpmMissing } from '@myelin/fixtures/keys/software-tpm'
 import { transitServer } from '@myelin/fixtures/keys/transit-server'
 import {
   AgentKeys,
-  loadStaticKey,
   MailKeys,
   openHomeKey,
   publicKeyOf,
-  saveStaticKey,
+  sealStaticKey,
   unsealStaticKey,
 } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
@@ -110,7 +109,6 @@ test('a copy of the home is not the agent: without its provider nothing opens th
   await assert.rejects(openHomeKey(groups), { code: 'IDENTITY_PASSPHRASE' })
   const path = 'static.key'
   const file = { store, path, passphrase: undefined }
-  await assert.rejects(loadStaticKey(file), { code: 'IDENTITY_PASSPHRASE', message: /provider/ })
   // Nor does the key of a thief who has the format.
   const thief = AgentKeys.generate(systemRandom)
   await assert.rejects(unsealStaticKey(thief, file), { code: 'IDENTITY_PASSPHRASE' })
@@ -127,7 +125,12 @@ test('a home whose static key lay open gets another one, and keeps its mail keys
   // As earlier versions left it.
   const old = X25519KeyPair.generate(systemRandom)
   const identity = { agent: id, publicKey: publicKeyOf(id), staticKey: old }
-  await saveStaticKey(id, old, { store, path: 'static.key', passphrase: undefined, random })
+  const file = { store, path: 'static.key', passphrase: undefined, random }
+  await sealStaticKey({ agent: id, sign: async () => random.fill(new Uint8Array(64)) }, old, file)
+  const { providerSalt: _, ...unsealed } = JSON.parse(
+    String(Buffer.from((await store.get(file.path)) ?? [])),
+  )
+  await store.put(file.path, Buffer.from(JSON.stringify(unsealed)))
   await store.delete('mail.key')
   const mailKeys = await MailKeys.open(identity, { store, random }, Date.now())
   const { publicKey } = mailKeys.current
@@ -135,7 +138,9 @@ test('a home whose static key lay open gets another one, and keeps its mail keys
   assert.equal(again.id, id)
   assert.notDeepEqual(again.record().staticKey, old.publicKey)
   assert.deepEqual(again.record().keys[0]?.publicKey, publicKey)
-  await assert.rejects(loadStaticKey({ store, path: 'static.key', passphrase: undefined }))
+  await assert.rejects(unsealStaticKey(AgentKeys.generate(random), file), {
+    code: 'IDENTITY_PASSPHRASE',
+  })
 })
 
 test('a static key is replaced on request, wherever the identity key is', async () => {
