@@ -2,8 +2,8 @@
 // leave, the training itself, whole trainings, rounds of large models and simulated sites beside Flower, and the bytes of
 // compressed updates.
 
+import { averageWeights } from '@myelin/fixtures/learning/average-weights'
 import {
-  averageWeights,
   type Compression,
   compressChange,
   compressions,

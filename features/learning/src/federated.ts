@@ -9,7 +9,7 @@ import { err, type Logger, ok, type Result } from '@myelin/base'
 import { whole } from '@myelin/base/check'
 import { demand } from './errors.ts'
 import { datasetExamplesMax, networkParametersMax, updateWeightRmsMax } from './limits.ts'
-import { releaseSum, vectorMean, vectorSum } from './vectors/vector-sum.ts'
+import { releaseSum, vectorSum } from './vectors/vector-sum.ts'
 
 /** The result that a worker sends after its local training. */
 export interface WeightUpdate {
@@ -145,35 +145,6 @@ export function weightAverage(bounds: UpdateBounds): WeightAverage & Disposable 
       isOver = true
     },
   }
-}
-
-/**
- * Returns the mean of updates that were checked before, where each counts by its examples. Throws
- * if their lengths do not match.
- */
-export function averageWeights(updates: readonly WeightUpdate[]): Float32Array {
-  const length = updates[0]?.weights.length ?? 0
-  demand(length > 0, 'LEARNING_AVERAGE_EMPTY', 'there is no update to average; pass at least one')
-  const areWhole = updates.every(
-    ({ weights, examples }) =>
-      weights.length === length && whole(1, datasetExamplesMax).accepts(examples),
-  )
-  const quick =
-    areWhole && length >= vectorValuesMin
-      ? vectorMean(
-          updates.map(({ weights }) => weights),
-          updates.map(({ examples }) => examples),
-        )
-      : undefined
-  if (quick !== undefined) return quick
-  // This is slower, but it says what is wrong.
-  using average = weightAverage({ length, rmsMax: Number.MAX_VALUE })
-  for (const update of updates) {
-    const added = average.add(update)
-    const fault = added.ok ? '' : added.fault
-    demand(added.ok, 'LEARNING_WEIGHTS_INVALID', `${fault}; check each update with checkUpdate`)
-  }
-  return average.finish()
 }
 
 /** Returns the result of a round, or the old weights if it has overflowed, since no checkpoint of it could be read. */

@@ -91,7 +91,6 @@ export {
 export { LearningError, type LearningErrorCode } from './errors.ts'
 export { type Evaluation, evaluate } from './evaluation.ts'
 export {
-  averageWeights,
   checkUpdate,
   type UpdateBounds,
   type UpdateFault,

@@ -20,7 +20,6 @@ test('the package exports these values and no others', () => {
     'ServerOptimiser',
     'aggregationMembersMax',
     'aggregationMembersMin',
-    'averageWeights',
     'checkReceipt',
     'checkUpdate',
     'combineRobustly',

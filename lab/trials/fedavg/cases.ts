@@ -2,8 +2,8 @@
 // Learning of Deep Networks from Decentralized Data": 100 clients with 600 images each, of which ten take
 // part in a round (C = 0.1), go through their images once (E = 1) and make steps of ten images (B = 10).
 
+import { averageWeights } from '@myelin/fixtures/learning/average-weights'
 import {
-  averageWeights,
   combineRobustly,
   edgeInputs,
   mnistPlan,

@@ -3,8 +3,8 @@
 // sum, in which all of the noise is, so each part can be smaller than if the server saw every update.
 
 import { systemRandom } from '@myelin/base/system'
+import { averageWeights } from '@myelin/fixtures/learning/average-weights'
 import {
-  averageWeights,
   createNetwork,
   type Dataset,
   evaluate,

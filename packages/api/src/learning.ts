@@ -9,7 +9,6 @@ export {
   type AttendanceFault,
   aggregationMembersMax,
   aggregationMembersMin,
-  averageWeights,
   type Backend,
   type BudgetEntry,
   type Candidate,
