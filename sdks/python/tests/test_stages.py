@@ -298,7 +298,7 @@ class Stages(unittest.TestCase):
                 with self.assertRaisesRegex(MyelinError, "^FABRIC_INCAPABLE"):
                     refused()
             self.assertEqual(remote(batch()).shape, (3, 4))
-            call = {"action": "step", "id": "1", "run": None, "answered": [], "dropped": []}
+            call = {"action": "step", "id": "1", "program": "p", "run": None, "answered": [], "dropped": []}
             payload = _stage_values.encode({**call, "isTraining": False})
             answer = reader.request("bob", "module-forward-part", payload)
             self.assertEqual(_stage_values.decode(answer.buffer)[0]["fault"], "failed")

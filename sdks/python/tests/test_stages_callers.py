@@ -16,7 +16,7 @@ if HAS_TORCH:
     import torch
     from torch import nn
 
-    from myelin import _stage_callers, _stage_program, _stage_values
+    from myelin import _stage_callers, _stage_program
     from myelin.stages import RemoteModule, StageLost
 
 KILLED_CALLER = """
@@ -156,22 +156,6 @@ class StageCallers(StageCase):
         self.assert_stepped_with(0)
         second[1].zero_grad()
         loss_of(second).backward()
-
-    def test_a_caller_of_the_released_protocol_trains(self):
-        def call(type, action, given=(), **about):
-            head = {"action": action, "id": action, "run": None, "answered": [], "dropped": []}
-            payload = _stage_values.encode({**head, **about}, given)
-            return _stage_values.decode(self.alice.request("bob", f"module-{type}-part", payload).buffer)[0]
-
-        self.trained()
-        here, x = tiny()[1], torch.ones(8)
-        value = _stage_values.flatten(((x,), {}))[0]
-        answer = call("forward", "forward", [x], value=value, needs=[False], isKept=True, isTraining=None)
-        call("backward", "backward", [x], batch=answer["batch"], isKept=False, accumulates=True)
-        call("backward", "step")
-        here(x).sum().backward()
-        sgd(here).step()
-        assert_same_weights(self.there, here)
 
     def test_a_repeated_forward_pass_runs_once(self):
         self.serve(remembering())

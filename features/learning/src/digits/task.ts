@@ -109,7 +109,6 @@ export function encodeTask(task: TrainingTask): TaskParameters {
     ...plain,
     ...(privacy && { clip: privacy.clip, noise: privacy.noise }),
     ...(gradient && encodeRequest(gradient)),
-    // Workers of version 0.1 read only single spaces.
     ...(task.model !== undefined && { model: wordsOf(task.model).join(' ') }),
     shape: shape.join('-'),
     shardIndex: shard.index,

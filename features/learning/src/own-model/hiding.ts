@@ -13,8 +13,6 @@ import type { TaskParameters } from '../rounds/events.ts'
 import { commonPart } from '../secure-aggregation/messages.ts'
 import type { ModelPlan, ModelPrivacy } from './model-events.ts'
 
-/** A worker says this when it registers if it hides what a task asks it to. Older ones would send it as it is. */
-export const hidingVersion = 3
 export const hidingActions = { held: 'held', answer: 'answer', declined: 'declined' } as const
 /** The words of each number in a sum of metrics: steps of 2^-72, up to 3e35. */
 export const metricWidth = 6

@@ -10,8 +10,6 @@ import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { modelPieceBytes } from '../limits.ts'
 
-/** A worker says this when it registers if it knows pieces, and stops when it is refused. */
-export const workerVersion = 2
 export const pieceActions: readonly string[] = ['get-piece', 'put-piece']
 
 /** The pieces of one step. */

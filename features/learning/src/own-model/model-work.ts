@@ -5,11 +5,10 @@ import { is, type OptionRules } from '@myelin/base/options'
 import { workLoop } from '@myelin/fabric'
 import { checkOptions, LearningError } from '../errors.ts'
 import { farewellKind } from '../rounds/farewell.ts'
-import { hidingVersion } from './hiding.ts'
 import { ModelTasks } from './model-tasks.ts'
 import type { ModelWorkerOptions } from './model-worker-options.ts'
 import { UpdateGuard } from './update-guard.ts'
-import { planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
+import { piecesVersion, planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
 
 const patienceMsDefault = 3_600_000
 const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIMESTAMP))/
@@ -51,7 +50,7 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
   const tasks = new ModelTasks(options, guard)
   const { agent, random, patienceMs = patienceMsDefault } = options
   const start = random.fill(new Uint8Array(startIdBytes))
-  const version = agent.stream === undefined ? hidingVersion : streamVersion
+  const version = agent.stream === undefined ? piecesVersion : streamVersion
   await workLoop({
     ...options,
     signal: AbortSignal.any([options.signal, over.signal]),

@@ -19,7 +19,7 @@ import { RoundUpdates } from './round-updates.ts'
 import { sampleOf } from './sampling.ts'
 import { PlanAnswers, type Results, StepResults, shownDetail } from './step-results.ts'
 import { reasonsText } from './worker-reasons.ts'
-import { knowsPlans, objectionTo, TaskStarts, weightsFor } from './worker-versions.ts'
+import { objectionTo, TaskStarts, weightsFor } from './worker-versions.ts'
 
 const nameLengthMax = 64
 
@@ -55,7 +55,6 @@ export class ModelWorkers implements AsyncDisposable {
 
   constructor(options: WorkersOptions, model: GlobalModel) {
     const { agent, clock, logger, plan, onEvent } = options
-    const fileBytes = model.file.length
     this.#model = model
     this.#options = options
     this.roster = new Roster(plan.workers)
@@ -66,8 +65,7 @@ export class ModelWorkers implements AsyncDisposable {
         logger,
         attemptsMax: Number.POSITIVE_INFINITY,
         onEvent: (event) => this.#hear(event),
-        mayRegister: (worker, said) =>
-          objectionTo(said, plan, { fileBytes, refusal: this.roster.refusals.get(worker) }) ?? true,
+        mayRegister: (_worker, said) => objectionTo(said, plan) ?? true,
         answer: (worker, question) => this.#answer(worker, question),
         beforeTask: (worker) => this.#mayStart(worker),
       }),
@@ -106,15 +104,14 @@ export class ModelWorkers implements AsyncDisposable {
     return !this.#options.doWorkersRestart && members.length > 0 && members.every(hasNeverWorked)
   }
 
-  /** Sends the terms of the plan, without weights, to those of these workers that know such a task. */
+  /** Sends the terms of the plan, without weights, to these workers. */
   ask(
     members: readonly Member[],
     round: number,
     values: TaskParameters,
     answers: PlanAnswers,
   ): Promise<ModelStep> {
-    const only = members.filter(({ agent }) => knowsPlans(this.#metadataOf(agent)))
-    return this.#run({ round, model: this.#model, values }, answers, only)
+    return this.#run({ round, model: this.#model, values }, answers, members)
   }
 
   async #run(

@@ -1,44 +1,33 @@
-// What each worker can do, by what it says when it registers: a version, and maybe some random bytes that name
-// its present start. A worker that names it keeps its results, so it does a task only once in each start.
-// A byte after those says that it answers to a plan, and knows frozen tensors, sums of 32 bits and noise for each example.
+// What a worker says when it registers: a version, random bytes that name its present start, and a
+// revision. It keeps its results, so it does a task only once in each start.
 
 import { emptyBytes, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { modelInlineBytesMax, modelMessageBytesMax } from '../limits.ts'
 import type { GlobalModel } from './global-model.ts'
-import { hidingVersion, type WholeTask } from './hiding.ts'
+import type { WholeTask } from './hiding.ts'
 import type { ModelPlan } from './model-events.ts'
-import { workerVersion } from './model-pieces.ts'
 
+/** Such a worker has no streams, and gets large weights in pieces. */
+export const piecesVersion = 3
 /** Such a worker knows streams of weights. */
 export const streamVersion = 4
 export const startIdBytes = 16
+/** A coordinator of 0.4.0 sends a plan only to a worker that says this. */
 export const planRevision = 1
 
-export function knowsPlans(metadata: Uint8Array): boolean {
-  return (metadata[1 + startIdBytes] ?? 0) >= planRevision
-}
-
-/** Says why a worker cannot take part. `refusal` is why an update of it was refused, if one was. */
+/** Says why a worker cannot take part: one that names no version would send its update as it is. */
 export function objectionTo(
-  metadata: Uint8Array,
-  { isPrivate, privacy, frozen = [], sumBits }: ModelPlan,
-  { fileBytes, refusal }: { readonly fileBytes: number; readonly refusal: string | undefined },
+  [version = 0]: Uint8Array,
+  { isPrivate, privacy }: ModelPlan,
 ): string | undefined {
-  const [version = 1] = metadata
   const isHidden = isPrivate === true || privacy !== undefined
-  const isNewer = frozen.length > 0 || sumBits === 32 || privacy?.examples !== undefined
-  if (isHidden && (version < hidingVersion || (isNewer && !knowsPlans(metadata))))
-    return 'this training hides the updates of your own model; upgrade this worker'
-  // Such a worker stops at a refusal, and comes again only after its user has mended it.
-  if (version >= workerVersion) return undefined
-  if (refusal !== undefined) return `an update of this worker was refused: ${refusal}`
-  if (fileBytes <= modelMessageBytesMax) return undefined
-  return 'a model of this size travels in pieces; upgrade this worker'
+  if (!isHidden || version >= piecesVersion) return undefined
+  return 'this training hides the updates of your own model; upgrade this worker'
 }
 
 export function weightsFor(
-  [version = 1]: Uint8Array,
+  [version = piecesVersion]: Uint8Array,
   { file, version: { hash } }: GlobalModel,
 ): Pick<WholeTask, 'body' | 'parameters'> {
   const hasStreams = version >= streamVersion

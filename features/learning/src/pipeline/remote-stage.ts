@@ -164,7 +164,7 @@ export class RemoteStage implements Stage {
     holders.set(agent, (holders.get(agent) ?? new Map()).set(this.#place(), this.#mark))
     this.#state = 'opening'
     const opened = (answer: StageMessage) => {
-      const rate = (answer as Partial<WeightSync>).biases?.[0] ?? this.#learningRate
+      const rate = (answer as Partial<WeightSync>).biases?.[0]
       this.#learningRate ??= rate
       if (!Object.is(rate, this.#learningRate)) {
         const message = 'it has another learning rate than the server before it'

@@ -1,7 +1,7 @@
 // Lets an agent compute layers for others. The messages are those of layer data: `weight-sync` gives it a
 // layer, or asks for the weights if it has none in it; `forward-data` and `backward-data` pass examples and
 // gradients. Which of them a peer may send depends on its capabilities, and they can be limited to layers.
-// The answer to a new layer has the learning rate as its only bias. Servers of version 0.1 leave it out.
+// The answer to a new layer has the learning rate as its only bias.
 
 import type { Result } from '@myelin/base'
 import { is } from '@myelin/base/options'

@@ -20,7 +20,6 @@ GRACE_SECONDS = 60.0
 class Caller(NamedTuple):
     agent: str
     program: str
-    """Empty for a caller of release 0.3, which does not name its program."""
 
     def key(self, *ids: str) -> str:
         """The name of one of its entries among those of its agent."""

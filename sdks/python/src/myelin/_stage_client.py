@@ -48,7 +48,7 @@ class StageClient:
         self.run: str | None = None
         """The run of the stage that has answered last."""
         self.facts: dict[str, Any] = {}
-        """What that answer has said about the stage. One of release 0.3 says nothing."""
+        """What that answer has said about the stage."""
         self._agent = agent
         self._inner = agent._inner if isinstance(agent, sync.Agent) else agent
         self._to = to
@@ -195,8 +195,7 @@ class StageClient:
         return answer, results
 
     def _hold(self) -> None:
-        if self.run is None or self.facts:
-            self.program.hold(self._inner, self._to, FORWARD + self._name)
+        self.program.hold(self._inner, self._to, FORWARD + self._name)
 
     def _note(self, answer: dict[str, Any]) -> None:
         if self.run not in (None, answer["run"]):

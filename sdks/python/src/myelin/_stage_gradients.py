@@ -62,7 +62,7 @@ class Gradients:
         return self.owners - {_ALL}
 
     def owner(self, caller: Caller) -> Caller:
-        return _ALL if self._is_shared or not caller.program else caller
+        return _ALL if self._is_shared else caller
 
     def needs_room(self, caller: Caller) -> bool:
         return self.owner(caller) not in (_ALL, *self.owners)

@@ -37,8 +37,7 @@ class Program:
             self._holds[to, type] = asyncio.run_coroutine_threadsafe(self._hold(agent, to, type), link.loop)
 
     async def _hold(self, agent: Agent, to: str, type: str) -> None:
-        # A stage of release 0.3 needs the other fields to refuse it without a traceback.
-        call = {"action": "hold", "program": self.id, "id": "", "run": None, "answered": (), "dropped": ()}
+        call = {"action": "hold", "program": self.id, "id": ""}
         loop, pauses = asyncio.get_running_loop(), iter(_RETRY_SECONDS)
         while True:
             began = loop.time()

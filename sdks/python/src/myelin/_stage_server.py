@@ -188,7 +188,7 @@ class StageServer:
 
 def _caller_of(message: Message, call: dict[str, Any]) -> Caller:
     _checked_id(call["id"])
-    return Caller(message.sender, _checked_id(call.get("program", "")))
+    return Caller(message.sender, _checked_id(call["program"]))
 
 
 def _checked_id(id: object) -> str:

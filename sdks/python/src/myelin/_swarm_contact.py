@@ -24,7 +24,6 @@ _START_BYTES = 16
 _REVISION = 1
 # A task that is shorter costs no request.
 _PAUSE_SECONDS = 1
-_OLD_COORDINATOR_SECONDS = 20
 _RETRY_SECONDS_MAX = 2.0
 _PATH_FAULTS = (
     "TRANSPORT_",
@@ -91,10 +90,8 @@ class Contact:
                     return
                 failures, is_registered = 0, answer.value["action"] != "not-registered"
             except MyelinError as error:
-                # An earlier release refuses the question, which keeps the session in use all the same.
-                is_registered = "unknown action" in error.message
-                failures = 0 if is_registered else failures + 1
-                seconds = _OLD_COORDINATOR_SECONDS if is_registered else retry_seconds(failures)
+                failures, is_registered = failures + 1, False
+                seconds = retry_seconds(failures)
                 if failures == 1:
                     log.info("the coordinator is away, and the task goes on: %s", error)
             await asyncio.sleep(seconds)

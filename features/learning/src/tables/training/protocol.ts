@@ -57,9 +57,8 @@ export function otherVersion(site: unknown, coordinator: unknown): string {
   return `has another version of Myelin (${its}) than the coordinator (${theirs}); install the same one on all machines`
 }
 
-function releaseOf(protocol: unknown = 1): string {
-  if (protocol === protocolVersion) return ownVersion()
-  return protocol === 1 ? '0.2.0' : `later than ${ownVersion()}`
+function releaseOf(protocol: unknown): string {
+  return protocol === protocolVersion ? ownVersion() : `later than ${ownVersion()}`
 }
 
 export function encodeSetup(setup: Setup): Uint8Array {
