@@ -7,7 +7,7 @@ import contextlib
 import json
 import os
 from collections.abc import AsyncGenerator, Callable, Generator, Mapping, Sequence
-from functools import cached_property, partial
+from functools import partial
 from pathlib import Path
 from typing import Any, Literal, TypeVar, cast
 
@@ -126,20 +126,9 @@ class Agent:
         self.claims = Claims(self)
         self.mesh = Mesh(self)
         self.jobs = Jobs(self)
-
-    # An attribute that ``__init__`` set would hide the method of a subclass that has had the name before.
-
-    @cached_property
-    def methods(self) -> Methods:
-        return Methods(lambda: self.link)
-
-    @cached_property
-    def trust(self) -> Trust:
-        return Trust(self)
-
-    @cached_property
-    def dead_letters(self) -> DeadLetters:
-        return DeadLetters(self)
+        self.methods = Methods(lambda: self.link)
+        self.trust = Trust(self)
+        self.dead_letters = DeadLetters(self)
 
     # Its life
 

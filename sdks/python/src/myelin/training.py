@@ -95,7 +95,6 @@ class Training:
         if not callable(values) and any("=" in name for name in values or ()):
             raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
         self.tokens: list[str] = []
-        # Names with two underscores cannot collide with those of a subclass that is older than they are.
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
         self._scratch = tempfile.TemporaryDirectory(prefix="myelin-training-")
