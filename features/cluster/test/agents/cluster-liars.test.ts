@@ -18,6 +18,7 @@ import { meshOf } from '@myelin/fixtures/agents/mesh-scene'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import { ClusterFrames } from '../../src/cluster-frames.ts'
+import { readHead } from '../../src/identity-frames.ts'
 import { bareAnswer, encodeRoll } from '../../src/roll-frames.ts'
 
 const slow = { tags: ['slow'] }
@@ -99,7 +100,7 @@ test('a Raft cluster whose time is 1e300 ends an abandoned lock', slow, async ()
   using _frames = frames.listen({
     isMember: () => true,
     take: (_from, bytes, snapshot) => {
-      const decoded = decodeMessage(bytes)
+      const decoded = decodeMessage(readHead(bytes)[1])
       return void (decoded.ok && replica.receive(decoded.value, snapshot))
     },
   })
