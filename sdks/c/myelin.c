@@ -118,8 +118,6 @@ struct myelin {
   void (*closed)(void *context); /* waits for an embedded agent */
   void *closed_context;
   int is_closed, depth;
-  int is_recent; /* An agent of release 0.1 neither cancels nor streams. */
-  int has_readers;
   int has_news;  /* for myelin_poll, other than messages */
   uint32_t next_id;
   int64_t window;
@@ -177,10 +175,6 @@ static int end(myelin *m, const char *code, const char *reason) {
 }
 
 static int fail_closed(myelin *m) { return fail(m, m->end_code, m->end_reason); }
-
-static int fail_outdated(myelin *m) {
-  return m->is_closed ? fail_closed(m) : fail(m, "DOOR_PROTOCOL", "the agent is of release 0.1; upgrade the command myelin");
-}
 
 int myelin_set_error(myelin *m, const char *code, const char *reason) { return fail(m, code, reason); }
 
@@ -783,9 +777,9 @@ static int read_greeting(myelin *m, const frame *answer) {
   snprintf(m->id, sizeof m->id, "%s", answer->message.peer);
   m->window = number_field(answer->message.payload, "windowBytes", 0);
   if (myelin_field(answer->message.payload, "program", m->program, sizeof m->program) <= 0) m->program[0] = 0;
-  m->is_recent = has_extension(answer, "\"requests\"");
-  m->has_readers = has_extension(answer, "\"read\"");
-  return m->window > 0 ? 0 : end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
+  if (m->window <= 0) return end(m, "DOOR_PROTOCOL", "the agent sent an invalid greeting");
+  if (has_extension(answer, "\"read\"")) return 0;
+  return end(m, "DOOR_PROTOCOL", "the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again");
 }
 
 /* Takes the answer to a later hello, and what opens or ends a channel that is restored. Returns 0 for other frames. */
@@ -1021,9 +1015,7 @@ void myelin_free(myelin_message *answer) {
 static int64_t open_channel(myelin *m, parts p, myelin_callback callback, void *context) {
   int operation = p.operation;
   int is_counted = operation == READ || operation == MYELIN_INBOX;
-  if (operation == READ && !m->has_readers && !m->is_closed)
-    return fail(m, "DOOR_PROTOCOL", "the agent is too old for this reader; upgrade the command myelin");
-  const char *pair = is_counted ? "\"credit\":1" : operation == MYELIN_LISTEN && m->is_recent ? "\"isCancellable\":true" : NULL;
+  const char *pair = is_counted ? "\"credit\":1" : operation == MYELIN_LISTEN ? "\"isCancellable\":true" : NULL;
   char *all = NULL;
   if (pair != NULL && (p.options = all = with_pair(m, pair, NULL, p.options)) == NULL) return -1;
   entry *opened = add(m, UINT32_MAX);
@@ -1124,7 +1116,6 @@ int myelin_join(myelin *m, const char *token) {
 /* Values */
 
 static int64_t open_values(myelin *m, parts *p, values kind) {
-  if (!m->is_recent && kind != ONE_ANSWER) return fail_outdated(m);
   entry *opened = add(m, UINT32_MAX);
   if (opened == NULL) return fail(m, "DOOR_CLOSED", "no memory for a channel");
   opened->values = kind;
@@ -1322,7 +1313,7 @@ int myelin_close(myelin *m, uint32_t channel) {
   myelin_stop_restoring(m, channel);
   int is_over = one->is_ended && (one->is_written || one->code[0] != 0);
   int is_request = one->is_request;
-  if (one->values != NO_VALUES) is_over = one->is_ended || !m->is_recent;
+  if (one->values != NO_VALUES) is_over = one->is_ended;
   is_over |= one->is_lost;
   /* Their senders wait for an answer, which the first entry gives. */
   while (one->callback != NULL && one->first != NULL) {

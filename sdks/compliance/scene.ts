@@ -65,7 +65,8 @@ export async function openScene(): Promise<Scene> {
       await listen(path, (program) => program.once('data', () => program.end(bytes ?? ''))),
     )
   }
-  for (const [name, serve] of Object.entries({ narrow: serveNarrowly, confused: serveConfused })) {
+  const mocks = { narrow: serveNarrowly, confused: serveConfused, outdated: serveOutdated }
+  for (const [name, serve] of Object.entries(mocks)) {
     const path = join(folder, `${name}.sock`)
     places[name] = path
     opened.use(await listen(path, serve))
@@ -103,10 +104,7 @@ function serveNarrowly(program: Socket): void {
   program.on('data', (chunk: Buffer) => {
     frames.push(chunk, ({ op: operation, id, bytes }) => {
       if (operation === op.hello) {
-        const payload = Buffer.from(
-          JSON.stringify({ agent: '', name: '', addresses: [], windowBytes }),
-        )
-        program.write(encodeFrame({ op: op.answer, id, payload }))
+        program.write(greeting(id, windowBytes))
         return
       }
       if (openBytes >= windowBytes) program.end(failure('the program sent more than its window'))
@@ -134,7 +132,12 @@ function serveConfused(program: Socket): void {
   })
 }
 
-function greeting(id: number, windowBytes: number): Buffer {
-  const about = { agent: '', name: '', addresses: [], windowBytes }
+/** The door of 0.3.0, which lacks the extension `read`. */
+function serveOutdated(program: Socket): void {
+  program.once('data', () => program.write(greeting(1, 1_000_000, ['requests', 'streams'])))
+}
+
+function greeting(id: number, windowBytes: number, extensions = ['requests', 'read']): Buffer {
+  const about = { agent: '', name: '', addresses: [], windowBytes, extensions }
   return encodeFrame({ op: op.answer, id, payload: Buffer.from(JSON.stringify(about)) })
 }

@@ -21,8 +21,6 @@ type connection struct {
 	writing sync.Mutex
 	window  window
 	drain   drain
-	// isRecent is false for an agent of release 0.1, which neither cancels nor streams.
-	isRecent bool
 	// ctx ends with the connection. Its cause is the reason.
 	ctx  context.Context
 	stop context.CancelCauseFunc
@@ -66,7 +64,10 @@ func open(ctx, life context.Context, stream io.ReadWriteCloser, program string, 
 		c.close()
 		return nil, &Error{Code: CodeProtocol, Message: "the agent sent an invalid greeting", Kind: "protocol"}
 	}
-	c.isRecent = slices.Contains(c.greeting.Extensions, "requests")
+	if !slices.Contains(c.greeting.Extensions, "read") {
+		c.close()
+		return nil, errOutdated
+	}
 	c.window.grant(c.greeting.WindowBytes - frameBytesMax + hello.size())
 	return c, nil
 }
@@ -94,7 +95,7 @@ func (c *connection) operate(ctx context.Context, f *frame, options []Option, op
 		return nil, context.Cause(c.ctx)
 	case <-ctx.Done():
 		switch {
-		case c.isRecent && (f.op == opRequest || f.op == opCall || f.op == opFollow):
+		case f.op == opRequest || f.op == opCall || f.op == opFollow:
 			c.remove(f.id)
 			// Writing can wait, and the caller must not.
 			go c.write(stopOf(f))

@@ -48,8 +48,7 @@ func Refuse(reason string) error {
 	return &Error{Code: CodeRefused, Message: reason, Kind: "fatal"}
 }
 
-// errOutdated is the result of what an agent of release 0.1 would not understand.
-var errOutdated = &Error{Code: CodeProtocol, Message: "the agent is of release 0.1; upgrade the command myelin", Kind: "usage"}
+var errOutdated = &Error{Code: CodeProtocol, Message: "the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again", Kind: "usage"}
 
 var errClosed = &Error{Code: CodeClosed, Message: "the connection was closed", Kind: "usage"}
 

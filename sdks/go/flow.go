@@ -92,9 +92,6 @@ type flow struct {
 }
 
 func (c *connection) openFlow(ctx context.Context, f *frame, options []Option) (_ *flow, err error) {
-	if !c.isRecent {
-		return nil, errOutdated
-	}
 	w := &flow{connection: c}
 	w.changed = sync.NewCond(&w.mutex)
 	options = append(options[:len(options):len(options)], With("credit", flowCreditBytes))

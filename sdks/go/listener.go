@@ -142,13 +142,7 @@ func (a *Agent) openListener(ctx context.Context, f *frame, listener *Listener, 
 
 func (l *Listener) open(ctx context.Context, c *connection) (*channel, error) {
 	f, options := l.opening, l.options
-	if l.stream != nil && !c.isRecent {
-		return nil, errOutdated
-	}
-	if f.op == opRead && !slices.Contains(c.greeting.Extensions, "read") {
-		return nil, errNoReaders
-	}
-	if f.op == opListen && c.isRecent {
+	if f.op == opListen {
 		options = append([]Option{With("isCancellable", true)}, options...)
 	}
 	opened := &channel{listener: l, connection: c}

@@ -46,9 +46,7 @@ func (a *Agent) Request(ctx context.Context, peer, messageType string, payload [
 	if err != nil {
 		return nil, err
 	}
-	if c.isRecent {
-		options = withDeadline(ctx, options)
-	}
+	options = withDeadline(ctx, options)
 	answer, err := c.operate(ctx, &frame{op: opRequest, peer: peer, typ: messageType, payload: payload}, options, nil)
 	if err != nil {
 		return nil, err

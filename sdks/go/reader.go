@@ -44,8 +44,6 @@ type released time.Duration
 
 func (released) Error() string { return "the handler has released the message" }
 
-var errNoReaders = &Error{Code: CodeProtocol, Message: "the agent is too old for this reader; upgrade the command myelin", Kind: "usage"}
-
 // read asks for one message at a time, because the agent counts each that it hands out as an attempt.
 func (a *Agent) read(ctx context.Context, f *frame, handler Handler, options []Option) (*Listener, error) {
 	listener := &Listener{handle: recovering(handler), countsAttempts: true}

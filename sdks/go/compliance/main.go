@@ -90,6 +90,9 @@ var commands = map[string]command{
 		var options []myelin.Option
 		if limit, _ := strconv.Atoi(w[2]); limit > 0 {
 			options = append(options, myelin.Timeout(time.Duration(limit)*time.Millisecond))
+		} else {
+			// The deadline of the command would become that of the request.
+			ctx = context.WithoutCancel(ctx)
 		}
 		return describeAnswer(d.Request(ctx, w[0], w[1], text, options...))
 	}},

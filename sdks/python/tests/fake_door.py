@@ -54,7 +54,7 @@ class AtDoor(unittest.IsolatedAsyncioTestCase):
 
     async def asyncSetUp(self):
         self.is_frozen = False
-        self.greeting = {"extensions": ["requests"]}
+        self.greeting = {"extensions": ["requests", "read"]}
         self.connections = []
         self.path = Path(self.enterContext(tempfile.TemporaryDirectory())) / "door"
         listener = self.enterContext(socket.socket(socket.AF_UNIX))

@@ -99,12 +99,6 @@ class Core(unittest.TestCase):
                 with self.assertRaisesRegex(MyelinError, "NODE_DOOR_FORBIDDEN"):
                     call(*given)
 
-    def test_an_earlier_agent_is_told_to_upgrade(self):
-        refusal = MyelinError("NODE_DOOR", 'there is no call "health"; use one of status', "usage")
-        with mock.patch("myelin._link.Link.json", side_effect=refusal):
-            for call in (self.alice.health, self.alice.dead_letters.list):
-                self.assertRaisesRegex(MyelinError, "upgrade it", call)
-
 
 class Attaching(unittest.IsolatedAsyncioTestCase):
     def setUp(self):

@@ -140,20 +140,11 @@ class Callers(AtDoor):
         with self.assertRaisesRegex(MyelinError, "FABRIC_HANDLER_FAILED"):
             await soon(anext(parts))
 
-    async def test_an_agent_of_the_first_release_is_asked_nothing_new(self):
+    async def test_an_agent_before_0_4_0_is_refused(self):
         await self.agent.close()
-        self.greeting = {}
-        await self.agent.start()
-        await self.agent.handle("ask", print)
-        self.assertEqual(self.door.channels["ask"].options, {})
-        asking = asyncio.ensure_future(self.agent.request("bob", "ask"))
-        await self.door.next()
-        asking.cancel()
-        await asyncio.wait({asking})
-        with self.assertRaisesRegex(MyelinError, "release 0.1"):
-            await anext(self.agent.request_stream("bob", "ask"))
-        await self.agent.post("bob", "next")
-        self.assertEqual((await self.door.next()).type, "next")
+        self.greeting = {"extensions": ["requests"]}
+        with self.assertRaisesRegex(MyelinError, "before 0.4.0; upgrade it"):
+            await self.agent.start()
 
 
 if __name__ == "__main__":

@@ -59,7 +59,7 @@ impl Error {
     pub(crate) fn outdated() -> Error {
         Error::new(
             "DOOR_PROTOCOL",
-            "the agent is of release 0.1; upgrade the command myelin",
+            "the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again",
         )
     }
 

@@ -50,9 +50,6 @@ impl Agent {
     where
         F: Fn(&Message, &Answering) -> Result<(), Error> + Send + Sync + 'static,
     {
-        if !self.link.reach(None)?.is_recent() {
-            return Err(Error::outdated());
-        }
         self.handle_at_once(kind, options, move |message, answering| {
             if message.is_request && !answering.is_streamed {
                 return Err(Error::new(
@@ -105,10 +102,7 @@ impl Agent {
         });
         let options = options.to_owned();
         self.open(frame::LISTEN, kind, move |link| {
-            let options = match link.is_recent() {
-                true => json::object(&options, &[("isCancellable", "true")])?,
-                false => options.clone(),
-            };
+            let options = json::object(&options, &[("isCancellable", "true")])?;
             let (channel, run) = (Channel::new(link, Source::Peers), run.clone());
             let messages = lane(channel.clone());
             let taker = move |taken: Result<Frame, Error>| match taken {

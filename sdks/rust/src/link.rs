@@ -8,7 +8,6 @@ use std::io::{BufReader, Read, Write};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{channel, Sender};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
@@ -19,8 +18,6 @@ pub type Taker = Arc<dyn Fn(Result<Frame, Error>) + Send + Sync>;
 type Answered = Sender<Result<Frame, Error>>;
 
 pub struct Link {
-    is_recent: AtomicBool,
-    has_readers: AtomicBool,
     /// Cancelled when the connection has ended.
     pub ended: Signal,
     /// The channels of workers, with the parameters that name each. Some may have ended.
@@ -61,8 +58,6 @@ impl Link {
         };
         let output: Box<dyn Write + Send> = Box::new(output);
         let link = Arc::new(Link {
-            is_recent: AtomicBool::new(false),
-            has_readers: AtomicBool::new(false),
             ended: Signal::new(),
             workers: Mutex::default(),
             drain: Drain::default(),
@@ -95,10 +90,9 @@ impl Link {
             let invalid = || Error::new("DOOR_PROTOCOL", "the agent sent an invalid greeting");
             self.grant(window.ok_or_else(invalid)?);
             let extensions = items(member(&greeting, "extensions").unwrap_or_default());
-            self.is_recent
-                .store(extensions.contains(&"\"requests\""), Ordering::Relaxed);
-            self.has_readers
-                .store(extensions.contains(&"\"read\""), Ordering::Relaxed);
+            if !extensions.contains(&"\"read\"") {
+                return Err(Error::outdated());
+            }
             *lock(&self.program) = field(&greeting, "program").unwrap_or_default();
             Ok(answer.peer)
         });
@@ -183,18 +177,9 @@ impl Link {
     /// Forgets an operation, and sends the frame that stops it if it is still open.
     pub fn stop(&self, stop: &Frame) {
         let was_waiting = lock(&self.state).answers.remove(&stop.id).is_some();
-        if (self.remove(stop.id) || was_waiting) && self.is_recent() {
+        if self.remove(stop.id) || was_waiting {
             self.send(stop);
         }
-    }
-
-    /// False for an agent of release 0.1, which neither cancels nor streams.
-    pub fn is_recent(&self) -> bool {
-        self.is_recent.load(Ordering::Relaxed)
-    }
-
-    pub fn has_readers(&self) -> bool {
-        self.has_readers.load(Ordering::Relaxed)
     }
 
     /// Waits until the window has room.

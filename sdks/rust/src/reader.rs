@@ -55,10 +55,6 @@ impl Agent {
         let (ended, source) = (Signal::new(), source.to_owned());
         let ending = Arc::new((name.clone(), ended.clone()));
         let channel = OpenChannel::new(&self.link, name, ended.clone(), move |link| {
-            if op != frame::INBOX && !link.has_readers() {
-                let reason = "the agent is too old for this reader; upgrade the command myelin";
-                return Err(Error::new("DOOR_PROTOCOL", reason));
-            }
             let (messages, ending) = (taker_for(link), ending.clone());
             let taker = move |taken: Result<Frame, Error>| match taken {
                 Err(reason) => end(&ending.0, &ending.1, reason, is_restored),

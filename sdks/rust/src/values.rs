@@ -70,9 +70,6 @@ impl<T> Values<T> {
         signal: Option<&Signal>,
         read: fn(Frame) -> T,
     ) -> Result<Values<T>, Error> {
-        if !link.is_recent() {
-            return Err(Error::outdated());
-        }
         signal.map_or(Ok(()), Signal::check)?;
         first.options = json::object(&first.options, &[("credit", &CREDIT_BYTES.to_string())])?;
         let (sender, arrived) = mpsc::channel();

@@ -67,10 +67,8 @@ export async function attach(
     get addresses() {
       return attachment.greeting.addresses
     },
-    // An earlier agent does not say whether it is in a mesh, and refuses the calls if it is not.
     get mesh() {
-      const { extensions = [] } = attachment.greeting
-      return extensions.includes('mesh') || !extensions.includes('exact') ? mesh : undefined
+      return attachment.greeting.extensions?.includes('mesh') ? mesh : undefined
     },
     types,
     ...({ ...sending, ...receiving } as Pick<

@@ -29,8 +29,6 @@ interface Channel {
   readonly arrived: DoorFrame[]
   /** The numbers of the mails that have not been ended. */
   readonly open: Set<number>
-  /** Whether the agent itself delays a released mail. */
-  readonly takesDelay: boolean
   id?: number
   isClosed?: boolean
   /** The credit that lets one more mail come. */
@@ -82,8 +80,7 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
   readonly close = (): void => this.#close({})
 
   async #open(link: DoorLink, signal: AbortSignal): Promise<{ readonly ended: Promise<void> }> {
-    const takesDelay = this.#attachment.greeting.extensions?.includes('inbox-ends') === true
-    const channel: Channel = { link, arrived: [], open: new Set(), takesDelay, owedBytes: 1 }
+    const channel: Channel = { link, arrived: [], open: new Set(), owedBytes: 1 }
     const take = (frame: DoorFrame): void => {
       channel.owedBytes += frame.bytes
       channel.arrived.push(frame)
@@ -156,7 +153,7 @@ export class DoorInbox<Item extends MessageEnds> implements ReaderSource<Item> {
 
 /** The agent confirms an end when it is on disk. */
 function endsOf(id: number, channel: Channel): MessageEnds {
-  const { link, open, takesDelay } = channel
+  const { link, open } = channel
   const fail = (kind: string, options: object = {}): void => {
     link.write({
       op: op.fail,
@@ -182,9 +179,8 @@ function endsOf(id: number, channel: Channel): MessageEnds {
     release: (delayMs) => {
       if (!link.isOpen || channel.isClosed || !open.has(id)) return false
       const options = delayMs > 0 ? { delayMs: Math.min(Math.ceil(delayMs), mailTtlMsMax) } : {}
-      const release = () => open.delete(id) && fail('recoverable', options)
-      if (delayMs > 0 && !takesDelay) clock.setTimer(delayMs, release)
-      else release()
+      open.delete(id)
+      fail('recoverable', options)
       return true
     },
   })

@@ -41,7 +41,6 @@ export function receivingOf(
     handle,
     handleStream(type: string, handler: StreamHandler): Subscription {
       return attachment.keepUntilDrain(`the streams of "${type}"`, (link, signal) => {
-        link.requireExact()
         const take = (one: DoorFrame) => handlers.add(serveStream(link, one, { handler, logger }))
         return link.open({ op: op.accept, type }, { signal, take })
       })

@@ -21,22 +21,18 @@ type Request = Asking & { readonly topic?: string; readonly credit?: number }
 const { checkOptions } = rules
 
 export function sendingOf(attachment: Attachment, types: MessageTypes) {
-  // An earlier agent would refuse the option.
-  const hasTraces = () => attachment.greeting.extensions?.includes('traces') === true
   const frameOf = (peer: string, type: string, value: unknown, options: object) => ({
     peer,
     type,
-    options: optionsOf(hasTraces() ? options : { ...options, trace: undefined }),
+    options: optionsOf(options),
     payload: encodePayload(types, type, value),
   })
   const requestOf = (to: string, type: string, value: unknown, options: Request) => {
     const limits = { timeoutMs: limitMs(options.timeoutMs), stallMs: limitMs(options.stallMs) }
     return { op: op.request, ...frameOf(to, type, value, { ...options, ...limits }) }
   }
-  /** An earlier agent would go on after the abort. */
   const deliver = async (frame: FrameParts, { signal }: Abortable): Promise<Buffer> => {
     const link = await attachment.reach(signal)
-    if (signal !== undefined) link.requireExact()
     const sent = signal === undefined ? frame : { ...frame, flags: cancellableFlag }
     return (await link.ask(sent, { signal })).payload
   }
@@ -106,7 +102,6 @@ export function sendingOf(attachment: Attachment, types: MessageTypes) {
     async stream(peer: string, type: string, options: Abortable = {}) {
       checkOptions('stream', options, rules.streamRules)
       const link = await attachment.reach(options.signal)
-      link.requireExact()
       return await openStream(
         link,
         { op: op.stream, peer, type, options: optionsOf(options) },

@@ -2,13 +2,12 @@
 
 import { AsyncQueue } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import {
-  FabricError,
-  type Publication,
-  type SubscribeOptions,
-  type Subscription,
-  type TopicReader,
-  type TopicReaderOptions,
+import type {
+  Publication,
+  SubscribeOptions,
+  Subscription,
+  TopicReader,
+  TopicReaderOptions,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
@@ -35,12 +34,6 @@ export function subscribe(
 ): Subscription {
   // What waits in the queue of a reader has not begun.
   const drain = isQueued ? undefined : attachment.drain
-  const hasGaps = () => attachment.greeting.extensions?.includes('gaps') === true
-  if (onGap !== undefined && !hasGaps()) {
-    const message =
-      'onGap needs an agent of release 0.4.0 or later; restart the agent with this release'
-    throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
-  }
   return attachment.keepUntilDrain(`the topic "${pattern}"`, (link, signal) => {
     const take = async (frame: DoorFrame): Promise<void> => {
       const { type = 'data', number, gap, missed } = JSON.parse(frame.options || '{}')
@@ -60,14 +53,8 @@ export function subscribe(
       link.credit(frame)
       drain?.end()
     }
-    const options = JSON.stringify({
-      isMesh,
-      ...(hasGaps() && { numbers: true, gaps: onGap && true }),
-    })
-    return link.open(
-      { op: op.subscribe, type: pattern, options: options === '{}' ? '' : options },
-      { signal, take },
-    )
+    const options = JSON.stringify({ isMesh, numbers: true, gaps: onGap && true })
+    return link.open({ op: op.subscribe, type: pattern, options }, { signal, take })
   })
 }
 

@@ -142,9 +142,15 @@ export class Attachment {
       if (signal.aborted) return
       this.logger.log('warn', 'attached-agent-lost', { path })
       let door: Greeted | undefined
+      let hasWarned = false
       while (door === undefined && !signal.aborted) {
         await sleep(clock, searchPauseMs, signal).catch(() => {})
-        door = await greetAt(path, signal, this.greeting.program)
+        door = await greetAt(path, signal, this.greeting.program).catch((error: Error) => {
+          if (!hasWarned)
+            this.logger.log('warn', 'attached-agent-lost', { path, reason: error.message })
+          hasWarned = true
+          return undefined
+        })
       }
       if (door === undefined || signal.aborted) return door?.link.close()
       this.#door = door

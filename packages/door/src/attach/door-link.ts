@@ -63,7 +63,6 @@ export class DoorLink {
   #silentLooks = 0
   #timer: Timer | undefined
   #loss: Error | undefined
-  #isExact = false
 
   constructor(stream: ByteStream) {
     const frames = new FrameReader()
@@ -99,7 +98,6 @@ export class DoorLink {
       ...options
     }: { readonly isExact?: true; readonly program?: string | undefined } = {},
   ): Promise<DoorFrame> {
-    this.#isExact ||= options.isExact === true
     return this.ask(
       {
         op: op.hello,
@@ -108,11 +106,6 @@ export class DoorLink {
       },
       { signal },
     )
-  }
-
-  /** Throws unless the agent has the extension `exact`. */
-  requireExact(): void {
-    if (!this.#isExact) throw tooOld()
   }
 
   /** Sends an operation, and resolves with its answer. */

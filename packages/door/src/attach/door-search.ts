@@ -48,7 +48,7 @@ export async function searchDoor(options: AttachOptions): Promise<Greeted> {
   }
 }
 
-/** Undefined if no agent answers there. */
+/** Undefined if no agent answers there. Throws if it is too old. */
 export async function greetAt(
   path: string,
   signal?: AbortSignal,
@@ -60,12 +60,17 @@ export async function greetAt(
     const greeting: Greeted['greeting'] = JSON.parse(
       `${(await link.greet(signal, { program })).payload}`,
     )
-    if (greeting.extensions?.includes('exact')) await link.greet(signal, { isExact: true })
-    return { path, link, greeting }
+    if (greeting.extensions?.includes('read')) {
+      await link.greet(signal, { isExact: true })
+      return { path, link, greeting }
+    }
   } catch {
     link?.close()
     return undefined
   }
+  link.close()
+  const message = 'the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again'
+  throw new NodeError('NODE_DOOR', message, { kind: 'usage' })
 }
 
 export function absent(message: string): NodeError {
@@ -83,10 +88,10 @@ async function askCommand(
   if (waitMs > 0) words.push(`--wait-ms=${waitMs}`)
   // These options are meant for the program, such as a debugger's port or a loader.
   const env = { ...process.env, NODE_OPTIONS: undefined }
+  let socket: string
   try {
     const { stdout } = await promisify(execFile)(program, words, { env, signal, windowsHide: true })
-    const { socket } = JSON.parse(stdout)
-    return (await greetAt(socket, signal)) ?? `the agent at ${socket} does not answer; restart it`
+    socket = JSON.parse(stdout).socket
   } catch (cause) {
     signal?.throwIfAborted()
     const { stdout, stderr, message } = cause as Error & { stdout?: string; stderr?: string }
@@ -99,6 +104,7 @@ async function askCommand(
       kind: 'usage',
     })
   }
+  return (await greetAt(socket, signal)) ?? `the agent at ${socket} does not answer; restart it`
 }
 
 /** In the package, the command lies beside this file. In a program's own bundle, a `main.mjs` is not ours. */

@@ -78,8 +78,8 @@ export const doorTargetsMax = 1024
 
 assertLimits(doorWindowBytes > doorCreditBytes, 'a program must be able to fill a stream')
 
-/** How long a stream waits for a refusal from a peer that confirms none, in ms. */
-export const doorRefusalMs = 250
+/** How often a `confirm` with `isBestEffort` checks whether the stream's bytes still leave, in ms. */
+export const doorConfirmCheckMs = 250
 /** After this time, a program that waits for a stream learns that its bytes are still leaving. */
 export const doorMovingMs = 1000
 

@@ -6,7 +6,7 @@ import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { SessionStream } from '@myelin/session'
 import { agentNumberMin, type DoorFrame, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
-import { doorCreditBytes, doorMovingMs, doorRefusalMs } from '../protocol/limits.ts'
+import { doorConfirmCheckMs, doorCreditBytes, doorMovingMs } from '../protocol/limits.ts'
 import { openChannel } from './incoming.ts'
 import { Inflow } from './inflow.ts'
 import { Outflow } from './outflow.ts'
@@ -62,18 +62,12 @@ class ProgramStream implements Entry {
   readonly #parts: ProgramParts
   readonly #inflow: Inflow
   readonly #outflow: Outflow
-  readonly #isUnconfirmed: boolean
   #isFinished = false
   #isOver = false
 
   /** If the stream cannot get its number, it is cancelled and the error thrown. */
-  constructor(
-    { stream, check, isUnconfirmed = false }: PermittedStream,
-    id: number,
-    parts: ProgramParts,
-  ) {
+  constructor({ stream, check }: PermittedStream, id: number, parts: ProgramParts) {
     this.review = check
-    this.#isUnconfirmed = isUnconfirmed
     this.#stream = stream
     this.#id = id
     this.#parts = parts
@@ -119,14 +113,13 @@ class ProgramStream implements Entry {
     this.#forgetIfDone()
   }
 
-  async delivered(isBestEffort = false): Promise<'unconfirmed' | 'moving' | undefined> {
+  async delivered(isBestEffort = false): Promise<'moving' | undefined> {
     const stream = this.#stream
     const delivered = stream.delivered().then(() => true)
     const [startBytes, startMs] = [stream.queuedBytes, performance.now()]
     while (isBestEffort) {
-      const pause = new Promise<void>((resolve) => setTimeout(resolve, doorRefusalMs))
+      const pause = new Promise<void>((resolve) => setTimeout(resolve, doorConfirmCheckMs))
       if (await Promise.race([delivered, pause])) return undefined
-      if (this.#isUnconfirmed && stream.queuedBytes === 0) return 'unconfirmed'
       if (performance.now() - startMs < doorMovingMs) continue
       if (startBytes - stream.queuedBytes >= progressBytesPerSecondMin) return 'moving'
       if (stream.queuedBytes === 0) break

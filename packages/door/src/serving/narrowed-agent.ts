@@ -19,9 +19,7 @@ import type {
 import { FabricError, reply } from '@myelin/fabric'
 import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { AnyFeature, DoorOperation } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
 import { isFeatureType } from '@myelin/wire'
-import { withoutTextMark } from '@myelin/wire/values'
 import { type DoorAgent, requireMesh } from '../protocol/door-agent.ts'
 import { forbidden, misuse } from '../protocol/door-faults.ts'
 import type { MeshOptions, PoolOptions } from '../protocol/door-options.ts'
@@ -49,8 +47,6 @@ export interface NarrowedAgentParts extends AccessParts {
     readonly features: readonly AnyFeature[]
     open(feature: AnyFeature): Promise<object>
   }
-  /** Whether a peer is known to run 0.2.0, which has no text mark and confirms no stream. */
-  isLegacy?(peer: AgentId): boolean
   /** Throws if the program may not make the call. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod
 }
@@ -85,7 +81,7 @@ export class NarrowedAgent {
 
   send(to: string, parcel: Parcel, options?: SendOptions): Promise<void> {
     const target = this.#checks.target(to)
-    return this.#agent.send(target, parcel.type, this.#valueFor(target, parcel), options)
+    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), options)
   }
 
   mail(to: string, parcel: Parcel, options: MailSendOptions): Promise<Receipt | undefined> {
@@ -94,7 +90,7 @@ export class NarrowedAgent {
     // A key names a mail to one peer. A limited program must reach only mail that it could have sent.
     const isApart = key !== undefined && this.#rights.isNarrowed
     const idempotencyKey = isApart ? `limited program ${parcel.type} ${key}` : key
-    return this.#agent.send(target, parcel.type, this.#valueFor(target, parcel), {
+    return this.#agent.send(target, parcel.type, this.#checks.decode(parcel), {
       ...options,
       idempotencyKey,
     })
@@ -106,8 +102,7 @@ export class NarrowedAgent {
     this.#checks.useType(type)
     const values: unknown[] = []
     return {
-      add: (payload) =>
-        void values.push(payloadValue(this.#agent, type, this.#bytesFor(target, type, payload))),
+      add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
       send: async () => await this.#agent.sendMany(target, type, values),
     }
   }
@@ -118,7 +113,7 @@ export class NarrowedAgent {
     this.#requireDestination(to, type, options)
     const answer =
       topic === undefined
-        ? this.#agent.request(this.#checks.target(to), type, this.#valueFor(to, parcel), options)
+        ? this.#agent.request(this.#checks.target(to), type, this.#checks.decode(parcel), options)
         : requireMesh(this.#agent).anycast(topic, type, this.#checks.decode(parcel), {
             ...rest,
             isFor: this.#rights.allowsPeer,
@@ -143,24 +138,10 @@ export class NarrowedAgent {
     }
     const target = this.#checks.target(to)
     return {
-      values: this.#agent.requestStream(
-        target,
-        parcel.type,
-        this.#valueFor(target, parcel),
-        options,
-      ),
+      values: this.#agent.requestStream(target, parcel.type, this.#checks.decode(parcel), options),
       read,
       check: () => this.#checks.require(this.#checks.idOf(target), parcel.type),
     }
-  }
-
-  #valueFor(to: string, { type, payload }: Parcel): unknown {
-    return this.#checks.decode({ type, payload: this.#bytesFor(to, type, payload) })
-  }
-
-  #bytesFor(to: string, type: string, payload: Uint8Array): Uint8Array {
-    const bare = withoutTextMark(this.#agent.types, type, payload)
-    return bare !== payload && this.#parts.isLegacy?.(this.#checks.idOf(to)) ? bare : payload
   }
 
   #readAnswer(askedType: string, answer: Received): Arrival {
@@ -217,8 +198,7 @@ export class NarrowedAgent {
     this.#checks.register(type)
     const stream = await this.#agent.stream(target, type, options)
     const peer = this.#checks.idOf(target)
-    const isUnconfirmed = this.#parts.isLegacy?.(peer)
-    return { stream, peer, isUnconfirmed, check: () => this.#checks.require(peer, type) }
+    return { stream, peer, check: () => this.#checks.require(peer, type) }
   }
 
   // ── Receiving ──────────────────────────────────────────────────────────────────────────────────────────
@@ -243,7 +223,7 @@ export class NarrowedAgent {
           check,
           reply: (answer) => {
             check()
-            return reply(answer.type, this.#valueFor(from, answer))
+            return reply(answer.type, this.#checks.decode(answer))
           },
         })
       },

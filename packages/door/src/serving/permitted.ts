@@ -38,8 +38,6 @@ export interface ArrivedMail extends Arrival {
 export interface PermittedStream extends Permitted {
   readonly stream: SessionStream
   readonly peer: AgentId
-  /** Whether the peer never says that its handler has returned. */
-  readonly isUnconfirmed?: boolean | undefined
 }
 
 export interface PermittedAnswer extends Permitted {

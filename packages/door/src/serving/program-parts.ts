@@ -16,7 +16,7 @@ export interface Entry {
   /** An event of a stream. */
   state?(state: string, code: number): void
   /** Settles when the peer has taken what the program has written to a stream, or has not. */
-  delivered?(isBestEffort?: boolean): Promise<'unconfirmed' | 'moving' | undefined>
+  delivered?(isBestEffort?: boolean): Promise<'moving' | undefined>
   /** The program gives up its request, or wants no further mail. */
   cancel?(): void
   /** The program has lost rights. Throws `NODE_DOOR_FORBIDDEN` if this has to end. */

@@ -54,7 +54,6 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       rights,
       targets,
       runner: runnerOf(agent),
-      isLegacy: (peer) => (agent as unknown as AgentCore).contacts.isLegacy(peer),
       method: (asked, connection) =>
         methodFor({ agent: callerOf(asked.type), rights }, asked, connection),
     })

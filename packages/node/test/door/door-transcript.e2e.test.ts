@@ -38,7 +38,7 @@ test('an agent answers the program of the transcript byte by byte', async () => 
         continue
       }
       const frame = arrived.subarray(0, length)
-      const at = expected.findIndex(({ bytes }) => fits(withoutExtensions(frame), bytes))
+      const at = expected.findIndex(({ bytes }) => fits(normalized(frame), bytes))
       assert.notEqual(at, -1, `not in the transcript: ${describe(frame)}`)
       expected = expected.toSpliced(at, 1)
       arrived = arrived.subarray(length)
@@ -54,10 +54,13 @@ test('an agent answers the program of the transcript byte by byte', async () => 
   assert.equal(arrived.length, 0, `after the transcript: ${describe(arrived)}`)
 })
 
-/** The transcript has the answer to `hello` that release 0.1 gives. */
-function withoutExtensions(frame: Buffer): Buffer {
-  const text = frame.toString('latin1').replace(/,"extensions":\[[^\]]*\],"program":"\w+"/, '')
-  const shorter = Buffer.from(text, 'latin1')
+/** The transcript's answer to `hello` has only the extensions that it uses, and its requests have a fixed time left. */
+function normalized(frame: Buffer): Buffer {
+  const extensions = /"extensions":\["requests",[^\]]*"read"[^\]]*\],"program":"\w+"/
+  const text = frame.toString('latin1').replace(extensions, '"extensions":["requests","read"]')
+  const timeLeft = '{"timeoutMs":9000}'
+  const shorter = Buffer.from(text.replace(/\{"timeoutMs":\d+\}/, timeLeft), 'latin1')
+  if (shorter.includes(timeLeft)) shorter.writeUInt16BE(timeLeft.length, 18)
   shorter.writeUInt32BE(shorter.length - 4)
   return shorter
 }

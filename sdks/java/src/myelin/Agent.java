@@ -156,7 +156,6 @@ public final class Agent implements AutoCloseable {
 
     /** The same for a handler that answers with any number of values. */
     public CompletableFuture<Listener> handleStreamed(String type, StreamedHandler handler, Map<String, Object> options) {
-        if (!links.current().isRecent) return CompletableFuture.failedFuture(MyelinException.outdated());
         return listen(type, options, Messages.of(links, null, handler));
     }
 
@@ -211,9 +210,8 @@ public final class Agent implements AutoCloseable {
     }
 
     private CompletableFuture<Listener> listen(String type, Map<String, Object> options, Function<Link, Link.Entry> entries) {
-        Frame plain = Frame.of(Frame.LISTEN, "", type, options, EMPTY);
-        Frame cancellable = Frame.of(Frame.LISTEN, "", type, Json.with(options, "isCancellable", true), EMPTY);
-        return Channel.open(links, "the listener of \"" + type + "\"", link -> link.isRecent ? cancellable : plain, entries);
+        Frame opening = Frame.of(Frame.LISTEN, "", type, Json.with(options, "isCancellable", true), EMPTY);
+        return Channel.open(links, "the listener of \"" + type + "\"", link -> opening, entries);
     }
 
     private CompletableFuture<Frame> operate(Frame frame) {

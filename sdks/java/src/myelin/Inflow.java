@@ -30,14 +30,12 @@ final class Inflow<T> implements Values<T>, Link.Entry {
         String written = Json.write(Json.with(options, "credit", CREDIT_BYTES));
         Frame first = new Frame(Frame.REQUEST, Frame.STREAMED, 0, 0, peer, type, written, payload);
         Inflow<Answer> inflow = new Inflow<>(link, first, Frame::answer);
-        if (!link.isRecent) inflow.end(MyelinException.outdated());
-        else link.begin(inflow.operation).whenComplete((none, error) -> inflow.end((MyelinException) error));
+        link.begin(inflow.operation).whenComplete((none, error) -> inflow.end((MyelinException) error));
         return inflow;
     }
 
     static <T> CompletableFuture<T> follow(
             Link link, String method, Map<String, Object> parameters, Function<Values<Map<String, Object>>, T> use) {
-        if (!link.isRecent) return CompletableFuture.failedFuture(MyelinException.outdated());
         byte[] payload = Frame.method(Frame.FOLLOW, method, parameters).payload();
         Frame first = Frame.of(Frame.FOLLOW, "", method, Map.of("credit", CREDIT_BYTES), payload);
         Inflow<Map<String, Object>> inflow = new Inflow<>(link, first, Frame::result);

@@ -51,9 +51,6 @@ final class Link {
     private static final Frame LAST = Frame.about(0, 0);
 
     final ExecutorService executor;
-    /** False for an agent of release 0.1, which neither cancels nor streams. */
-    volatile boolean isRecent;
-    volatile boolean hasReaders;
     final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile String agentId;
     /** What the agent calls this program. The next link repeats it. */
@@ -113,8 +110,7 @@ final class Link {
             Map<?, ?> greeting = (Map<?, ?>) Json.read(answer.payload());
             agentId = (String) greeting.get("agent");
             if (greeting.get("program") instanceof String id) program = id;
-            isRecent = greeting.get("extensions") instanceof List<?> names && names.contains("requests");
-            hasReaders = greeting.get("extensions") instanceof List<?> names && names.contains("read");
+            if (!(greeting.get("extensions") instanceof List<?> names && names.contains("read"))) throw MyelinException.outdated();
             openWindow(((Number) greeting.get("windowBytes")).longValue());
         } catch (RuntimeException error) {
             close(MyelinException.closed("the connection is closed"));
@@ -174,7 +170,7 @@ final class Link {
     synchronized void stop(Operation operation) {
         if (waiting.remove(operation)) return;
         boolean isOpen = answers.remove(operation.id) != null | entries.remove(operation.id) != null;
-        if (isOpen && isRecent) send(Frame.about(operation.frame.op() == Frame.REQUEST ? Frame.CANCEL : Frame.CLOSE, operation.id));
+        if (isOpen) send(Frame.about(operation.frame.op() == Frame.REQUEST ? Frame.CANCEL : Frame.CLOSE, operation.id));
     }
 
     synchronized void openWindow(long bytes) {

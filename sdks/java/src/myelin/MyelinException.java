@@ -38,7 +38,7 @@ public final class MyelinException extends RuntimeException {
     }
 
     static MyelinException outdated() {
-        return new MyelinException("DOOR_PROTOCOL", "the agent is of release 0.1; upgrade the command myelin", "usage");
+        return new MyelinException("DOOR_PROTOCOL", "the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again", "usage");
     }
 
     /** Reads the payload of a fail frame. */

@@ -34,11 +34,7 @@ public final class Reader implements AutoCloseable {
                 else ended.completeExceptionally(reason);
             });
         });
-        Function<Link, Frame> frames = link -> {
-            if (link.hasReaders || op != Frame.READ) return opening;
-            throw new MyelinException("DOOR_PROTOCOL", "the agent is too old for this reader; upgrade the command myelin", "usage");
-        };
-        return Channel.open(links, name, frames, entries).thenApply(listener -> new Reader(listener, ended));
+        return Channel.open(links, name, link -> opening, entries).thenApply(listener -> new Reader(listener, ended));
     }
 
     /** Completes when the reader is closed, or fails with the error with which the agent has ended it, such as TOPIC_UNKNOWN. */

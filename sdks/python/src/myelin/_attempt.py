@@ -71,7 +71,7 @@ class Attempt:
         self._worker = worker
         self._link = link
         self._run: int = received["run"]
-        self._stack_separator: str | None = received.get("stackSeparator")
+        self._stack_separator: str = received["stackSeparator"]
         self._shares_stacks: bool = received.get("sharesStacks", True)
         self._reports = Reports(link, self._run, self.abort)
         self._facts = RunFacts(received)
@@ -146,8 +146,8 @@ class Attempt:
         )
 
     def parent_on(self, link: Link) -> str | None:
-        """The ``parent`` of a wait on that connection. An agent that takes no stacks refuses it."""
-        return self.job.id if link is self._link and self._stack_separator is not None else None
+        """The ``parent`` of a wait on that connection."""
+        return self.job.id if link is self._link else None
 
     async def _hand_over_if_closing(self) -> None:
         """The signal that stops a service reaches its subprocesses too. The job is not at fault then."""
@@ -276,6 +276,6 @@ class Attempt:
                 log.error("%r has failed: %s", self.job, text)
             else:
                 log.error("%r has failed", self.job, exc_info=error)
-        if self._shares_stacks and self._stack_separator is not None and not is_refusal:
+        if self._shares_stacks and not is_refusal:
             text += self._stack_separator + stack_of(error)
         return {"error": text, "isFinal": is_refusal}

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import re
 from collections import deque
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Generic, TypeVar
 
 from . import _frames as f
 from . import _msgpack
 from ._link import CREDIT_PART, Link
-from .errors import MyelinError
 
 Item = TypeVar("Item")
 Other = TypeVar("Other")
@@ -58,17 +56,6 @@ class Caller:
 def _sent(values: Mapping[str, Any] | None, params: Mapping[str, Any]) -> dict[str, Any]:
     sent = {name: value for name, value in (values or {}).items() if value is not MISSING}
     return sent | {name.rstrip("_"): value for name, value in params.items() if value is not None}
-
-
-@contextlib.contextmanager
-def needing(what: str) -> Generator[None, None, None]:
-    """Surrounds a call that an earlier agent refuses by a name that Python does not have."""
-    try:
-        yield
-    except MyelinError as error:
-        if error.code.startswith("NODE_") and re.search("there is no call|has no parameter", error.message):
-            raise MyelinError(error.code, f"the agent knows no {what}; upgrade it", "usage") from None
-        raise
 
 
 def given(**params: Any) -> dict[str, Any]:

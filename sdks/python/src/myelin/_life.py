@@ -195,16 +195,16 @@ class Life:
                 return link
             if child.process.returncode == 0 and launches < _LAUNCHES_MAX:
                 continue
-            error = await child.error()
-            if "--stay" not in self._words or "--stay" not in error.message:
-                raise error
-            # The command is that of release 0.1.
-            self._words = [word for word in self._words if word != "--stay"]
+            raise await child.error()
 
     async def _greet(self, link: Link) -> bool:
         """False if the other side ends without a word."""
         try:
             _, (_, _, payload) = await link.call(f.HELLO, type=self._program, options=self._hello)
+            greeting = json.loads(bytes(payload))
+            if "read" not in greeting.get("extensions", ()):
+                message = "the agent runs a release of Myelin before 0.4.0; upgrade it, and start it again"
+                raise MyelinError("DOOR_PROTOCOL", message, "usage")
         except BaseException as error:
             link.abort()
             if isinstance(error, asyncio.CancelledError):
@@ -214,8 +214,7 @@ class Life:
             if isinstance(error, AgentGone) and not link.is_frozen:
                 return False
             raise
-        greeting = json.loads(bytes(payload))
-        link.greeted(greeting["windowBytes"], greeting.get("extensions", ()))
+        link.greeted(greeting["windowBytes"])
         link.agent = greeting["agent"]
         self._program = greeting.get("program", "")
         link.failed = _log_failure

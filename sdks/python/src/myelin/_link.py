@@ -50,16 +50,6 @@ class Link(Connection):
         self.failed: Callable[[MyelinError, str, str], None] = lambda error, peer, type: None
         self.agent = ""
         """The id of the agent that has answered."""
-        self.has_requests = False
-        """Whether the agent knows cancellation and streamed answers, which release 0.1 does not."""
-        self.has_streams = False
-        """Whether the agent confirms the delivery of a stream."""
-        self.has_modules = False
-        """Whether the agent demands capabilities for the calls of a stage."""
-        """Whether an inbox can stop taking mail, and keep what it has."""
-        self.has_gaps = False
-        self.has_traces = False
-        self.has_readers = False
         self.is_draining = False
         self.loop_bodies: dict[int, object] = {}
         """For each loop over a reader that has a message, the task or thread that runs its body."""
@@ -117,16 +107,16 @@ class Link(Connection):
     def _traced(
         self, op: int, type: str, options: Mapping[str, Any] | None
     ) -> tuple[_tracing.Span, Mapping[str, Any] | None]:
-        """The span of an operation, and the options with its context, which an earlier agent would refuse."""
+        """The span of an operation, and the options with its context."""
         span = _message_spans.of_call(op, type, options)
-        return span, {**(options or {}), "trace": span.trace} if span.trace and self.has_traces else options
+        return span, {**(options or {}), "trace": span.trace} if span.trace else options
 
     def _give_up(self, op: int, id: int) -> None:
         """Undoes an operation whose caller has gone, so that nothing stays open without a reader."""
         is_waiting = self._calls.pop(id, None) is not None
         if op == f.REQUEST:
             self.forget_channel(id)
-            if is_waiting and self.has_requests:
+            if is_waiting:
                 self.tell(f.head(f.CANCEL, id))
         elif id in self._channels:
             self.close_channel(id)
@@ -273,14 +263,8 @@ class Link(Connection):
             # The agent says why it ends the connection.
             self._fault = error
 
-    def greeted(self, window: int, extensions: Collection[str] = ()) -> None:
+    def greeted(self, window: int) -> None:
         self._window, self._is_greeted = window, True
-        self.has_requests = "requests" in extensions
-        self.has_streams = "streams" in extensions
-        self.has_modules = "modules" in extensions
-        self.has_gaps = "gaps" in extensions
-        self.has_traces = "traces" in extensions
-        self.has_readers = "read" in extensions
         self.watchdog.running()
 
     def pause_writing(self) -> None:

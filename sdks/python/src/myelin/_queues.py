@@ -138,9 +138,6 @@ async def open_queue(
     terms = {"credit": 1, **options}
 
     def open(link: Link, reader: Any) -> Awaitable[object]:
-        if op == f.READ and link.is_open and not link.has_readers:
-            message = "the agent is too old for this reader; upgrade the command myelin"
-            raise MyelinError("DOOR_PROTOCOL", message, "usage")
         return link.call(op, type=subject, options=terms, flags=flag, channel=reader)
 
     make = MailInbox if op == f.INBOX else Inbox

@@ -27,8 +27,8 @@ async def open_listener(
     link: Link, type: str | Contract[Any, Any], is_shared: bool, channel: Channel
 ) -> None:
     type = name_of(type)
-    wishes = {"isShared": is_shared, "isCancellable": link.has_requests}
-    options: dict[str, Any] = {name: True for name, is_wished in wishes.items() if is_wished}
+    options: dict[str, Any] = {"isShared": True} if is_shared else {}
+    options["isCancellable"] = True
     if link.pieces is not None:
         options |= await link.pieces.listen(type)
     # A reader of this type that has just been dropped closes in the next turn.
@@ -154,9 +154,6 @@ async def read_parts(
     link: Link, to: str, type: str, options: Mapping[str, Any], payload: f.Buffer
 ) -> AsyncGenerator[Message, None]:
     link = await link.reached()
-    if not link.has_requests:
-        message = "the running agent is of release 0.1, which cannot stream answers; upgrade and restart it"
-        raise MyelinError("DOOR_PROTOCOL", message, "usage")
     parts = _Parts(link)
     options = {**options, "credit": _PARTS_CREDIT}
     sent: contextlib.AbstractAsyncContextManager[tuple[f.Buffer, Mapping[str, Any]]] = (

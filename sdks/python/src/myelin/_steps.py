@@ -47,8 +47,6 @@ class _Retrying:
 class Steps:
     def __init__(self, received: dict[str, Any], reports: Reports, host: RunHost, signal: Signal) -> None:
         self.scheduler = StepScheduler(reports, host, self._sleep_in_task)
-        self.takes_trace: bool = received.get("takesTrace", False)
-        """Whether the agent lets a child begin in a span of this program."""
         self._job_id: str = received["id"]
         self._stack_separator: str | None = (
             received.get("stackSeparator") if received.get("sharesStacks", True) else None

@@ -13,7 +13,7 @@ from typing import Any, Literal, TypeVar, cast
 
 from . import _frames as f
 from . import payloads
-from ._calls import call, given, needing
+from ._calls import call, given
 from ._contract_messages import NO_VALUE, name_of, outgoing, parse_answer, parse_answers
 from ._drain import drain_handlers, has_running_handlers
 from ._job_values import span
@@ -244,8 +244,7 @@ class Agent:
         """Sends a message to every connected peer that may receive the type."""
         type, value = outgoing(type, value)
         params = given(type=type, payload=bytes(payloads.encode(type, value)), priority=priority)
-        with needing("broadcasts of programs"):
-            return cast(BroadcastOutcome, await call(self.link, "broadcast", params))
+        return cast(BroadcastOutcome, await call(self.link, "broadcast", params))
 
     async def request(
         self,
@@ -407,13 +406,11 @@ class Agent:
 
     async def health(self) -> Health:
         """What works, what does not, and what to do about it."""
-        with needing("health report for programs"):
-            return cast(Health, await self.call("health"))
+        return cast(Health, await self.call("health"))
 
     async def disconnect(self, agent: str) -> None:
         """Ends all sessions with a peer, by its id or name. It stays trusted, and may connect again."""
-        with needing("disconnect for programs"):
-            await self.call("disconnect", agent=agent)
+        await self.call("disconnect", agent=agent)
 
     async def peers(self) -> list[Peer]:
         """The agents with an open session."""

@@ -302,11 +302,8 @@ class Topic(Reader[Publication]):
 
     @staticmethod
     async def open(topic: str, options: dict[str, Any], link: Link, reader: Topic) -> None:
-        if link.has_gaps:
-            options = {**options, "numbers": True, "gaps": reader._on_gap is not None}
-        elif reader._on_gap is not None:
-            raise MyelinError("NODE_DOOR", "the agent reports no gaps; upgrade it", "usage")
-        await link.call(f.SUBSCRIBE, type=topic, options=options or None, channel=reader)
+        options = {**options, "numbers": True, "gaps": reader._on_gap is not None}
+        await link.call(f.SUBSCRIBE, type=topic, options=options, channel=reader)
 
     def arrived(
         self, op: int, number: int, peer: str, type: str, options: bytes, payload: f.Buffer, size: int

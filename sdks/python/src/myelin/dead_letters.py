@@ -5,7 +5,6 @@ from __future__ import annotations
 import builtins
 from typing import TYPE_CHECKING, Any
 
-from ._calls import needing
 from .records import DeadLetter
 
 if TYPE_CHECKING:
@@ -36,5 +35,4 @@ class DeadLetters:
         return bool((await self._call("dead-letter-end", number=number, isRevived=False))["isFound"])
 
     async def _call(self, method: str, **params: Any) -> Any:
-        with needing("dead letters for programs"):
-            return await self._agent.call(method, **params)
+        return await self._agent.call(method, **params)

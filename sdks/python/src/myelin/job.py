@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._attempt import current
-from ._calls import Flow, call, follow, given, needing
+from ._calls import Flow, call, follow, given
 from ._job_values import pack, span
 from ._queue_contracts import as_input_error
 from ._reconnect import REDIAL_SECONDS
@@ -189,8 +189,7 @@ class Job:
         """Returns the steps, waits and children of the job in the order in which they have begun, and the
         messages that no wait has taken. Raises what ``status`` would."""
         params = given(id=self.id, at=self._at, timeoutMs=span(timeout), withResults=with_results)
-        with needing("history of jobs"):
-            pages: Flow[Any] = await follow(self._agent.link, "job-history", params, dict)
+        pages: Flow[Any] = await follow(self._agent.link, "job-history", params, dict)
         async with pages:
             return [entry_from(one) async for page in pages for one in page["entries"]]
 
@@ -198,15 +197,13 @@ class Job:
         """Returns the job with its input and its steps as a text, which ``jobs.replay`` takes in a test.
         Raises ``JOB_FORBIDDEN`` if this agent may not read the input."""
         params = given(id=self.id, at=self._at, timeoutMs=span(timeout))
-        with needing("export of jobs"):
-            pages: Flow[Any] = await follow(self._agent.link, "job-export", params, dict)
+        pages: Flow[Any] = await follow(self._agent.link, "job-export", params, dict)
         async with pages:
             return "".join([page["text"] async for page in pages])
 
     async def waits(self, timeout: float | None = None) -> list[HistoryEntry]:
         """Returns the waits of the job that still need a message, with their questions."""
-        with needing("history of jobs"):
-            return [entry_from(one) for one in (await self._call("job-waits", timeout))["waits"]]
+        return [entry_from(one) for one in (await self._call("job-waits", timeout))["waits"]]
 
     async def answer(
         self,
@@ -224,10 +221,7 @@ class Job:
         :param by: the person who answers, for the history.
         """
         name, digest = (wait.name, wait.digest) if isinstance(wait, HistoryEntry) else (wait, None)
-        with needing("answers to waits"):
-            await self._call(
-                "job-answer", timeout, wait=name, digest=digest, by=by, value=pack("message", value)
-            )
+        await self._call("job-answer", timeout, wait=name, digest=digest, by=by, value=pack("message", value))
 
     async def cancel(self, timeout: float | None = None) -> bool:
         """Aborts the handler. False if the job is done or dead. Loops over this handle then end without
@@ -242,8 +236,7 @@ class Job:
         :param from_step: this step or wait runs again, with all that have begun after it.
         """
         self._is_cancelled_here = False
-        with needing("retry from a step"):
-            status = await self._call("job-retry", timeout, **{"from": from_step})
+        status = await self._call("job-retry", timeout, **{"from": from_step})
         if status["state"] == "done":
             raise MyelinError("JOB_CONFLICT", f"the job {self.id} is done; submit a new one", "usage")
 

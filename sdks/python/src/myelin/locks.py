@@ -8,7 +8,7 @@ import re
 from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 
-from ._calls import Flow, call, follow, needing
+from ._calls import Flow, call, follow
 from ._lease import Lease
 from ._link import Link
 from .errors import AgentGone, MyelinError
@@ -127,8 +127,7 @@ def requiring(lock: Lock | None, link: Link) -> Generator[dict[str, Any], None, 
     if lock._held is None or lock._held.link is not link:
         raise ValueError("the lock belongs to another agent; pass one from cluster.lock of this agent")
     try:
-        with needing("writes that require a lock"):
-            yield {"lock": lock._number}
+        yield {"lock": lock._number}
     except MyelinError as error:
         if error.code != "NODE_CLUSTER" or not re.search(r"^the lock .* is lost", error.message, re.DOTALL):
             raise

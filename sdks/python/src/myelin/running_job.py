@@ -196,12 +196,10 @@ class RunningJob:
                     value = contract._dump("input", input) if contract else input
             except MyelinError as error:
                 # A child that has started keeps its input, and only the agent knows whether it has.
-                if not self._steps.takes_trace:
-                    raise
                 value, misfit = None, f"child: {error.message}"
         params = {"queue": queue, "value": pack_or_refuse("input", value), "options": options}
         params |= given(error=misfit)
-        params |= given(trace=_tracing.active() if self._steps.takes_trace else None)
+        params |= given(trace=_tracing.active())
         if contract is None:
             return self._steps.wait("child", name, params)
         return self._steps.wait(

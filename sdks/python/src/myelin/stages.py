@@ -28,7 +28,6 @@ from ._stage_server import BACKWARD, FORWARD, StageServer
 from ._stage_weights import Access, Weights
 from ._twin import Twin
 from .agent import Agent
-from .errors import MyelinError
 from .handling import Handling
 
 __all__ = ["RemoteModule", "StageLost", "serve"]
@@ -154,9 +153,6 @@ def serve(
 
 
 async def _open(agent: Agent, name: str, server: StageServer) -> Stage:
-    if not (await agent.link.reached()).has_modules:
-        message = "the running agent would not check the capabilities of a stage; upgrade and restart it"
-        raise MyelinError("DOOR_PROTOCOL", message, "usage")
     stage = Stage(agent, server)
     try:
         for prefix in (BACKWARD, FORWARD):

@@ -108,11 +108,7 @@ class Stream:
         self._report()
         if not self._is_sent:
             raise ValueError("the stream is not finished; call finish() first")
-        if self._link.has_streams:
-            await self._link.call(f.CONFIRM, number=self.id)
-        else:
-            while not (self._is_accepted or self._is_received or self._chunks or self._failure):
-                await self._changed.wait()
+        await self._link.call(f.CONFIRM, number=self.id)
         self._report()
 
     def __aiter__(self) -> Stream:

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._attempt import Attempt, JobHandler, Spawn, WorkerFacts, current
-from ._calls import Flow, call, follow, needing
+from ._calls import Flow, call, follow
 from ._job_values import span
 from ._life import Life
 from ._link import Link
@@ -192,7 +192,7 @@ class WorkerSession:
         return False
 
     def _begin(self, offer: dict[str, Any]) -> None:
-        has_beats = offer.get("canBlock", False) and "leaseMs" in self._terms.params
+        has_beats = "leaseMs" in self._terms.params
         blocking = self._blocking if has_beats else contextlib.nullcontext
         facts = WorkerFacts(self._terms.rules, lambda: self._is_closing, self._can_spare_thread, blocking)
         attempt, run = Attempt(self.offers.link, offer, facts), offer["run"]
@@ -253,8 +253,7 @@ class WorkerSession:
 
 async def _open_channel(terms: Terms, link: Link) -> tuple[Flow[Any], int]:
     """Starts a worker in the agent, and returns its offers and its number."""
-    with needing("keep_runs, cleans_up, skips_time, version or replay"):
-        offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
+    offers: Flow[Any] = await follow(link, "job-work", terms.params, dict)
     try:
         ready = await anext(offers, None)
         if ready is None:

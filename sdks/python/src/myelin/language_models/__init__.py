@@ -26,7 +26,6 @@ from .._frames import Buffer
 from .._stage_client import StageLost
 from .._twin import Twin
 from ..agent import Agent
-from ..errors import MyelinError
 from ..handling import Handling
 from . import _wire as wire
 from ._checkpoint import Checkpoint
@@ -149,9 +148,6 @@ async def _load_and_open(agent: Agent, load: Callable[[], tuple[str, LayerServer
 
 
 async def _open(agent: Agent, name: str, server: LayerServer) -> LayerStage:
-    if not (await agent.link.reached()).has_modules:
-        message = "the running agent would not check the capabilities of a stage; upgrade and restart it"
-        raise MyelinError("DOOR_PROTOCOL", message, "usage")
     stage = LayerStage(agent, server)
     try:
         for is_backward in (True, False):
