@@ -170,14 +170,14 @@ const sampleHello = {
   nonce: new Uint8Array(32).fill(4),
   versionMin: 1,
   versionMax: 1,
-  suites: [2, 1],
+  suites: [18, 17, 8],
   compressions: [2, 1, 0],
 }
 const sampleAccept = {
   timestampMs: nowMs,
   challenge: new Uint8Array(32).fill(6),
   version: 1,
-  suite: 2,
+  suite: 18 + 8,
   compression: 2,
   record: rogue.record.encoded,
   certificates: emptyBytes,

@@ -7,7 +7,12 @@ import { systemClock as clock, systemRandom as random } from '@myelin/base/syste
 import { type CloseOptions, Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
 import { type AgentId, rolesOr } from '@myelin/identity'
-import { Resumptions, type SessionEnvironment, sessionEnvironment } from '@myelin/session'
+import {
+  protocolVersions,
+  Resumptions,
+  type SessionEnvironment,
+  sessionEnvironment,
+} from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
 import { builtInMessageTypes } from '@myelin/wire'
@@ -181,11 +186,9 @@ function environmentOf({ keys, logger, record, judge }: EnvironmentParts): Sessi
     authorize: (candidate) => judge.admit(candidate),
     // WebAssembly has vectors, but no instructions for AES. Browsers have no zstd.
     abilities: {
-      versionMin: 1,
-      versionMax: 1,
+      ...protocolVersions,
       suites: ['chacha20-poly1305'],
       compressions: ['lz4', 'none'],
-      extensions: ['requests'],
     },
     resumptions: new Resumptions({ clock }),
   })

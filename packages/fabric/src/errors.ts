@@ -29,8 +29,6 @@ export type FabricErrorCode =
   | 'FABRIC_NO_HANDLER'
   /** The handler streams its answer, and the caller has asked for one value. */
   | 'FABRIC_ANSWER_STREAMED'
-  /** The peer runs a release that cannot do this. */
-  | 'FABRIC_PEER_OUTDATED'
   | 'FABRIC_TASK'
   /** All sessions of the pool are in use, and too many attempts wait already. */
   | 'FABRIC_POOL_FULL'

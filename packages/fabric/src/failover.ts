@@ -38,7 +38,7 @@ export type FailoverOptions = MessageOptions & RequestOptions
 type Ask<Value> = (peer: AgentId, options: FailoverOptions) => Promise<Value>
 
 /** The peer has refused the request before any handler saw it, or it has never left this agent. */
-const refusals = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED|TYPE_UNKNOWN|PEER_OUTDATED)$/
+const refusals = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED|TYPE_UNKNOWN)$/
 const overloads = /^(?:FABRIC_(?:RATE_LIMITED|OVERLOADED)|SESSION_(?:REQUESTS|QUEUE)_FULL)$/
 const notConnected = /^FABRIC_(?:UNREACHABLE|CIRCUIT_OPEN|POOL_FULL|POOL_TIMEOUT)$/
 /** The peer, or the program that handled the request there, has gone in the middle of it. */

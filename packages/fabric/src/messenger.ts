@@ -179,7 +179,6 @@ export class Messenger {
         await targets.through(to, limits, (link) => {
           used = link
           requireAllowed(link, type)
-          requireStreamedAnswers(link)
           const ended = link.session.request(type, bytes, { ...options, ...limits }, sink)
           return ended.catch((error: unknown) => Promise.reject(failureOf(type, error)))
         })
@@ -281,12 +280,6 @@ export class Messenger {
   #room(link: Link, signal: AbortSignal | undefined): Promise<void> {
     return whenDrained(link, { clock: this.#parts.clock, signal })
   }
-}
-
-function requireStreamedAnswers({ session }: Link): void {
-  if (session.agreement.extensions?.includes('requests')) return
-  const message = `${session.peer.agent} cannot stream answers; update it to Myelin 0.2, or use request`
-  throw new FabricError('FABRIC_PEER_OUTDATED', message)
 }
 
 /** The first packet of a session has no room for a trace context. */

@@ -156,18 +156,17 @@ test('a quiet stream stays open, and one whose peer has gone ends', async () => 
   assert.equal(client.closed, 'TRANSPORT_TIMEOUT')
 })
 
-test('a hole opens only if both directions carry full packets, unless the peer cannot tell', async () => {
-  for (const [there, back, hasFullProbes, isOpen] of [
-    [1_200, 1_200, true, true],
-    [1_199, 1_200, true, false],
-    [1_200, 1_199, true, false],
-    [1_199, 1_199, false, true],
+test('a hole opens only if both directions carry full packets', async () => {
+  for (const [there, back, isOpen] of [
+    [1_200, 1_200, true],
+    [1_199, 1_200, false],
+    [1_200, 1_199, false],
   ] as const) {
     const world = new HoleWorld(1)
     const [east, west] = [world.machine('198.51.100.1'), world.machine('198.51.100.2')]
     east.mtu = there
     west.mtu = back
-    const [near] = [await east.hole(true, hasFullProbes), await west.hole(false)]
+    const [near] = [await east.hole(true), await west.hole(false)]
     near.probe(`/ip4/${west.host}/udp/${(await west.ports.main(4)).number}`)
     await world.simulation.advance(3_000)
     assert.equal(near.path !== undefined, isOpen)

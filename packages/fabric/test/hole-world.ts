@@ -78,11 +78,11 @@ export class Machine {
     this.ports = new HolePorts(this.#transport(), () => [])
   }
 
-  async hole(isInitiator: boolean, hasFullProbes = true): Promise<Hole> {
+  async hole(isInitiator: boolean): Promise<Hole> {
     const { clock, random } = this.system
     const [secret, port] = [new Uint8Array(32).fill(7), await this.ports.main(4)]
     const admits = (address: string) => !this.denied.test(address)
-    return new Hole({ secret, isInitiator, hasFullProbes, port, clock, random, admits })
+    return new Hole({ secret, isInitiator, port, clock, random, admits })
   }
 
   #transport(): DatagramTransport {

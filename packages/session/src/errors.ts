@@ -122,7 +122,7 @@ export const explanations: Readonly<Partial<Record<SessionErrorCode, string>>> =
   SESSION_HANDSHAKE_TIMEOUT: 'the handshake was not completed in time',
   SESSION_HYBRID_REQUIRED:
     'the handshake has no post-quantum part, but it is required; update the peer',
-  SESSION_VERSION: 'the peers have no protocol version in common; update the older one',
+  SESSION_VERSION: 'the peers have no protocol version in common; upgrade the older one',
   SESSION_SUITE: 'the peers have no cipher suite in common; compare their setting session.ciphers',
   SESSION_TIMESTAMP:
     'the clocks of the peers differ too much; synchronise them with NTP or raise session.timestampWindowMs',
@@ -163,6 +163,12 @@ export function refusal(
   const explanation = explanations[code] ?? 'the session ended'
   const message = details.detail ? `${explanation} (${details.detail})` : explanation
   return new SessionError(code, message, details)
+}
+
+/** The error for a peer whose release is too old. Only the handshake of 0.1.0 fails before it names one. */
+export function outdatedPeer(peer = 'the peer', release = '0.1.0'): SessionError {
+  const message = `${peer} runs Myelin ${release}; upgrade it to 0.4.0 or later`
+  return new SessionError('SESSION_VERSION', message)
 }
 
 /** The error for this agent's decision against a session. If it is busy or distrusts, the peer is not blamed. */

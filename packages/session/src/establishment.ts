@@ -313,7 +313,6 @@ export class Establishment implements Phase {
 
   #open(established: Established, admission: Admitted): LastingSession {
     this.#environment.newest.note(established.peer)
-    this.#environment.releases?.noteHandshake(established.peer.agent, established.predatesProofs)
     const session = new LastingSession(this.#environment, this.#connection, established, {
       isInitiator: this.#isInitiator,
       admission,

@@ -6,16 +6,10 @@ import type { Aead, AeadName } from '@myelin/crypto'
 import type { CompressionName } from '@myelin/wire'
 
 /**
- * The features of each protocol version. A new version is a new line. Peers use the highest common
- * one.
+ * Peers use the highest common version. Both have the same frames. Releases up to 0.4.0 know only
+ * version 1, so only there does the peer's release have to be checked (releases.ts).
  */
-export const protocolVersions: Readonly<Record<number, { readonly features: readonly string[] }>> =
-  {
-    1: { features: ['messages', 'streams', 'rekey', 'compression'] },
-  }
-
-export const versionMin = 1
-export const versionMax = 1
+export const protocolVersions = { versionMin: 1, versionMax: 2 } as const
 
 /** Suites with one cipher for all records. */
 export type PlainSuite = Extract<AeadName, 'chacha20-poly1305' | 'aes-256-gcm'>
@@ -49,12 +43,11 @@ export const suiteNumbers: Readonly<Record<SuiteName, number>> = {
   own: 6,
 }
 
-/**
- * Added to the number of a suite. The ciphers are the same, but secrets of lanes and tickets cannot
- * be derived again (lane-secrets.ts, resumption-secret.ts). A peer that does not know these numbers
- * chooses one without.
- */
-export const forwardSuites = 0x10
+/** A handshake adds this to the number of a suite. The labels of datagram keys do not. */
+const suiteOffset = 0x10
+
+/** The extension for request notes, which every session has. A peer without it is too old. */
+export const requestsNumber = 0x08
 
 /**
  * What a session can do if both sides want it. The initiator lists these numbers after its suites,
@@ -65,7 +58,6 @@ export const extensionNumbers = {
   'early-data': 0x20,
   roaming: 0x40,
   release: 0x80,
-  requests: 0x08,
 } as const
 /** One of `extensionNumbers`. */
 export type Extension = keyof typeof extensionNumbers
@@ -122,8 +114,6 @@ export interface Agreement {
   readonly version: number
   readonly suite: SuiteName
   readonly compression: CompressionName
-  /** Whether its number was one of `forwardSuites`. */
-  readonly isForward?: boolean
   /** This side's scheme for the suite, if it needs one. */
   readonly scheme?: RecordScheme
   /** Undefined if there are none. */
@@ -143,8 +133,7 @@ export interface Abilities {
 
 /** What an agent supports by default. */
 export const defaultAbilities: Abilities = {
-  versionMin,
-  versionMax,
+  ...protocolVersions,
   suites: ['chacha20-poly1305+aes-256-gcm', 'aes-256-gcm', 'chacha20-poly1305'],
   compressions: ['zstd', 'lz4', 'none'],
 }
@@ -161,15 +150,13 @@ export function abilitiesOver(
 
 export function offerOf(abilities: Abilities): Offer {
   const names = abilities.suites.filter((name) => isSupported(name, abilities))
-  const forward = names.map((name) => suiteNumbers[name] + forwardSuites)
-  // Every peer that knows a suite with a scheme knows its forward number.
-  const older = names.filter((name) => !needsScheme(name)).map((name) => suiteNumbers[name])
+  const suites = names.map((name) => suiteNumbers[name] + suiteOffset)
   const marks = names.flatMap((name) => schemeOf(name, abilities).scheme?.mark ?? [])
   const extensions = (abilities.extensions ?? []).map((name) => extensionNumbers[name])
   return {
     versionMin: abilities.versionMin,
     versionMax: abilities.versionMax,
-    suites: [...forward, ...older, ...extensions],
+    suites: [...suites, requestsNumber, ...extensions],
     compressions: [...abilities.compressions.map((name) => compressionNumbers[name]), ...marks],
   }
 }
@@ -185,15 +172,15 @@ export function chooseFrom(
   const version = Math.min(offer.versionMax, ours.versionMax)
   if (version < Math.max(offer.versionMin, ours.versionMin)) return 'SESSION_VERSION'
   const suite = offer.suites
-    .map(suiteOfNumber)
-    .find((one) => one && isSupported(one.suite, ours) && isMarked(one.suite, offer, ours))
+    .map((number) => nameOf(number - suiteOffset, suiteNumbers))
+    .find((name) => name && isSupported(name, ours) && isMarked(name, offer, ours))
   if (suite === undefined) return 'SESSION_SUITE'
   const compression =
     firstCommon(offer.compressions, ours.compressions, compressionNumbers) ?? 'none'
   const extensions = ours.extensions?.filter((name) =>
     offer.suites.includes(extensionNumbers[name]),
   )
-  const chosen = { version, ...suite, ...schemeOf(suite.suite, ours), compression }
+  const chosen = { version, suite, ...schemeOf(suite, ours), compression }
   return extensions?.length ? { ...chosen, extensions } : chosen
 }
 
@@ -228,29 +215,20 @@ export function isOffered(agreement: Agreement, ours: Abilities): boolean {
   )
 }
 
-export function suiteOfNumber(
-  number: number,
-): Required<Pick<Agreement, 'suite' | 'isForward'>> | undefined {
-  const isForward = number > forwardSuites
-  const suite = nameOf(isForward ? number - forwardSuites : number, suiteNumbers)
-  return suite && { suite, isForward }
-}
-
 /** Returns the number in an accept, which includes the extensions. */
-export function suiteNumberOf({ suite, isForward, extensions = [] }: Agreement): number {
-  const number = suiteNumbers[suite] + (isForward === true ? forwardSuites : 0)
+export function suiteNumberOf({ suite, extensions = [] }: Agreement): number {
+  const number = suiteNumbers[suite] + suiteOffset + requestsNumber
   return extensions.reduce((sum, name) => sum | extensionNumbers[name], number)
 }
 
 /** The inverse of `suiteNumberOf`. */
 export function choiceOfNumber(
   number: number,
-): Pick<Agreement, 'suite' | 'isForward' | 'extensions'> | undefined {
+): Pick<Agreement, 'suite' | 'extensions'> | undefined {
   const extensions = allExtensions.filter((name) => (number & extensionNumbers[name]) !== 0)
-  const suite = suiteOfNumber(
-    extensions.reduce((rest, name) => rest - extensionNumbers[name], number),
-  )
-  return suite && extensions.length > 0 ? { ...suite, extensions } : suite
+  const rest = extensions.reduce((sum, name) => sum - extensionNumbers[name], number)
+  const suite = nameOf(rest - requestsNumber - suiteOffset, suiteNumbers)
+  return suite && (extensions.length > 0 ? { suite, extensions } : { suite })
 }
 
 export function compressionOfNumber(number: number): CompressionName | undefined {

@@ -1,13 +1,20 @@
 // Which release of Myelin each peer says it runs, and which run of its agent it is
 // (docs/reference/session-protocol.md §3.8). No right may depend on either.
 
-import { RecentMap } from '@myelin/base'
+import { RecentMap, utf8Decode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { darkTransportName, onionTransportName } from '@myelin/transport/hidden-address'
+import { frameKinds } from '@myelin/wire'
 import { releasesRemembered } from './limits.ts'
 
 /** Semantic Versioning, kept short, so that a peer cannot put a message of its own on a screen. */
 const releasePattern = /^\d{1,4}\.\d{1,4}\.\d{1,6}(?:[-+][0-9A-Za-z.+-]{1,16})?$/
+
+/** The releases before 0.4.0. */
+const outdatedPattern = /^0\.[0-3]\./
+/** The length of a settings frame, and that of a release frame without its text. */
+const settingsBytes = 17
+const releaseHeaderBytes = 4
 
 const runPattern = /^run ([0-9a-f]{16})( temporary)?$/
 const soleText = 'sole'
@@ -29,11 +36,22 @@ export function mayTellRelease(transport: string): boolean {
   return transport !== onionTransportName && transport !== darkTransportName
 }
 
+/**
+ * Returns the release that a peer's first record names, if that is too old for a session. Those
+ * releases send it right after their settings, so they are refused before the session opens.
+ */
+export function outdatedRelease(firstRecord: Uint8Array): string | undefined {
+  const [kind, , , length = 0] = firstRecord.subarray(settingsBytes)
+  if (firstRecord[0] !== frameKinds.settings || kind !== frameKinds.release) return undefined
+  const start = settingsBytes + releaseHeaderBytes
+  const text = utf8Decode(firstRecord.subarray(start, start + length)) ?? ''
+  return releasePattern.test(text) && outdatedPattern.test(text) ? text : undefined
+}
+
 export class Releases {
-  /** What this agent tells, such as `0.2.0`. */
+  /** What this agent tells, such as `0.5.0`. */
   readonly own: string
   readonly #told = new RecentMap<AgentId, string>(releasesRemembered)
-  readonly #withoutProofs = new RecentMap<AgentId, true>(releasesRemembered)
   readonly #temporary = new RecentMap<AgentId, true>(releasesRemembered)
   readonly #sole = new WeakSet<object>()
   readonly #runs = new WeakMap<object, string>()
@@ -47,7 +65,7 @@ export class Releases {
     this.run = run
   }
 
-  /** The texts of the release frames. Earlier releases keep only the last one. */
+  /** The texts of the release frames. */
   textsAs(agent: AgentId): string[] {
     const { run, own } = this
     if (run?.agent !== agent) return [own]
@@ -81,17 +99,6 @@ export class Releases {
   /** What the peer said in its latest session; undefined if that was nothing, or no version. */
   of(agent: AgentId): string | undefined {
     return this.#told.peek(agent)
-  }
-
-  /** Whether the peer runs 0.2.0. The first build of 0.3.0 tells the same number, but knows post-quantum proofs. */
-  isLegacy(agent: AgentId): boolean {
-    return this.#withoutProofs.peek(agent) === true && this.of(agent) === '0.2.0'
-  }
-
-  /** A resumed handshake shows nothing, so it passes undefined. */
-  noteHandshake(agent: AgentId, predatesProofs: boolean | undefined): void {
-    if (predatesProofs) this.#withoutProofs.take(agent, () => true)
-    else if (predatesProofs === false) this.#withoutProofs.delete(agent)
   }
 
   note(agent: AgentId, text: string | undefined): void {

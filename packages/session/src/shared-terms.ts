@@ -16,8 +16,8 @@ const allTerms = new Map<string, Terms>()
 export function termsOf({ agreement, pattern }: Established, isInitiator: boolean): Terms {
   // A scheme belongs to one agent.
   if (agreement.scheme !== undefined) return { agreement, pattern, isInitiator }
-  const { version, suite, compression, isForward, extensions } = agreement
-  const key = [version, suite, compression, isForward, pattern, isInitiator, extensions].join()
+  const { version, suite, compression, extensions } = agreement
+  const key = [version, suite, compression, pattern, isInitiator, extensions].join()
   let terms = allTerms.get(key)
   if (terms === undefined) {
     terms = { agreement, pattern, isInitiator }

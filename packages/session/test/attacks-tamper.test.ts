@@ -23,7 +23,7 @@ const hello: readonly Field[] = [
   ['lowest version', 1],
   ['highest version', 1],
   ['number of suites', 1],
-  ['suites', 6],
+  ['suites', 4],
   ['number of compressions', 1],
   ['compressions', 3],
 ]
@@ -162,10 +162,11 @@ const clearFields: Readonly<Record<string, readonly SessionErrorCode[]>> = {
   timestamp: ['SESSION_HANDSHAKE_DECRYPT', 'SESSION_TIMESTAMP', 'SESSION_HANDSHAKE_MALFORMED'],
   nonce: ['SESSION_HANDSHAKE_DECRYPT'],
   'lowest version': ['SESSION_HANDSHAKE_DECRYPT'],
-  'highest version': ['SESSION_HANDSHAKE_MALFORMED'],
+  'highest version': ['SESSION_HANDSHAKE_DECRYPT'],
   // One more or less may leave a whole hello: another one than was sent.
   'number of suites': ['SESSION_HANDSHAKE_MALFORMED', 'SESSION_HANDSHAKE_DECRYPT'],
-  suites: ['SESSION_HANDSHAKE_DECRYPT'],
+  // The last number is that of the extension without which a peer is too old.
+  suites: ['SESSION_HANDSHAKE_DECRYPT', 'SESSION_VERSION'],
   'number of compressions': ['SESSION_HANDSHAKE_MALFORMED'],
   compressions: ['SESSION_HANDSHAKE_DECRYPT'],
 }
@@ -280,15 +281,14 @@ test('offers that are removed or reordered on the way are missed', async () => {
   const { alice, clock, unharmed } = await scene({ abilities })
   const bob = party({ clock, abilities })
   const start = 1 + 32 + 1184 + 8 + 32
-  // Versions 1–2, suites 18, 17, 2 and 1, compressions 2, 1 and 0.
-  const original = [1, 2, 4, 18, 17, 2, 1, 3, 2, 1, 0]
+  // Versions 1–2, suites 18 and 17, the extension 8, compressions 2, 1 and 0.
+  const original = [1, 2, 3, 18, 17, 8, 3, 2, 1, 0]
   const downgrades: Readonly<Record<string, readonly number[]>> = {
-    'the older version': [1, 1, 4, 18, 17, 2, 1, 3, 2, 1, 0],
-    'the other suite first': [1, 2, 4, 17, 18, 2, 1, 3, 2, 1, 0],
-    'one suite only': [1, 2, 1, 17, 3, 2, 1, 0],
-    'the older keys of lanes': [1, 2, 2, 2, 1, 3, 2, 1, 0],
-    'no compression': [1, 2, 4, 18, 17, 2, 1, 1, 0],
-    'the other compression': [1, 2, 4, 18, 17, 2, 1, 2, 1, 0],
+    'the older version': [1, 1, 3, 18, 17, 8, 3, 2, 1, 0],
+    'the other suite first': [1, 2, 3, 17, 18, 8, 3, 2, 1, 0],
+    'one suite only': [1, 2, 2, 17, 8, 3, 2, 1, 0],
+    'no compression': [1, 2, 3, 18, 17, 8, 1, 0],
+    'the other compression': [1, 2, 3, 18, 17, 8, 2, 1, 0],
   }
   for (const [name, offer] of Object.entries(downgrades)) {
     const rule = tamper('toResponder', 0, (payload) => {

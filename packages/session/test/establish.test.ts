@@ -53,7 +53,7 @@ test('an answer that chooses what was not offered is refused', async () => {
   } as const
   const narrow = { ...alice, environment: { ...alice.environment, abilities } }
   const choices = [
-    { suite: 1 },
+    { suite: 17 + 8 },
     { suite: 9 },
     { version: 0 },
     { version: 2 },

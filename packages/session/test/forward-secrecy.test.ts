@@ -114,7 +114,7 @@ test('the control: who has the ephemerals as well reads everything', async () =>
       },
     },
   })
-  const offered = { nonce, timestampMs: clock.wallMs(), suites: [19, 18, 17, 3, 2, 1] }
+  const offered = { nonce, timestampMs: clock.wallMs(), versionMax: 2, suites: [19, 18, 17, 8] }
   const hello = encodeHello(helloOf(alice, offered))
   assert.deepEqual(again.writeMessage(hello), first.payload.subarray(1))
   assert.ok(again.readMessage((middle.seen.toInitiator[0] as Packet).payload).ok)

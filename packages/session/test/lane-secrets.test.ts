@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { createHmac, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { SeededRandom } from '@myelin/testkit'
-import { laneSecrets, rootedLaneSecrets } from '../src/streams/lane-secrets.ts'
+import { laneSecrets } from '../src/streams/lane-secrets.ts'
 
 const text = (label: string) => Buffer.from(label)
 const mac = (key: Uint8Array, ...info: Uint8Array[]) =>
@@ -52,12 +52,4 @@ test('a peer that names streams far ahead makes us hold no more than there may b
   for (let id = 0; id < 40_000; id += 4) assert.equal(secrets.take(id)?.length, 32)
   assert.equal(secrets.take(2), undefined, 'forgotten, the lowest first')
   assert.equal(secrets.take(39_994)?.length, 32)
-})
-
-test('with a peer that derives lanes from a root, so do we', () => {
-  const secret = randomBytes(32)
-  using secrets = rootedLaneSecrets(secret)
-  const info = Buffer.concat([text('myelin lane'), Uint8Array.of(0, 0, 1, 4)])
-  const expected = expand(expand(secret, text('myelin lanes')), info)
-  assert.deepEqual(Buffer.from(secrets.take(260) ?? []), expected)
 })

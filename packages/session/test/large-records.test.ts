@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { kib, mib } from '@myelin/base'
-import { defaultAbilities, type SessionEnvironment } from '@myelin/session'
+import type { SessionEnvironment } from '@myelin/session'
 import { streamFlags } from '@myelin/wire'
 import { Connection } from '../src/connection.ts'
 import { largeRecordBytesMax, recordBytesMax } from '../src/limits.ts'
@@ -15,12 +15,10 @@ import { connect, party, until } from './pair.ts'
 import { rogueSession } from './rogue.ts'
 import { endOf, message, stream } from './rogue-frames.ts'
 
-const abilities = { ...defaultAbilities, extensions: ['requests'] } as const
-
 /** Returns the lengths of the records that each of some messages of 1 MiB has taken on a fast link. */
 async function recordsOf(t: TestContext, options: Partial<SessionEnvironment> = {}, count = 12) {
   t.mock.getter(SendWindow.prototype, 'bytes', () => 4 * mib)
-  const [alice, bob] = [party({ abilities, ...options }), party({ abilities })]
+  const [alice, bob] = [party(options), party()]
   const { near } = await connect(alice, bob)
   t.after(() => near.close())
   const seals = t.mock.method(RecordSealer.prototype, 'seal').mock
@@ -51,7 +49,6 @@ test('large records go on across key updates', async (t) => {
 })
 
 const ordinary: Readonly<Record<string, Partial<SessionEnvironment>>> = {
-  'that does not know the invitation': { abilities: defaultAbilities },
   'that is set to short records': { recordBytes: 32 * kib },
 }
 for (const [which, options] of Object.entries(ordinary))
@@ -60,7 +57,7 @@ for (const [which, options] of Object.entries(ordinary))
   })
 
 test('a large record without an invitation ends the session', async () => {
-  const [eve, bob] = [party({ abilities }), party({ abilities })]
+  const [eve, bob] = [party(), party()]
   const rogue = await rogueSession(eve, bob)
   rogue.send(message(0, 1, 1, new Uint8Array(recordBytesMax)))
   assert.equal(await endOf(bob, rogue), 'SESSION_PROTOCOL')

@@ -21,7 +21,6 @@ import {
   isOffered,
   offerOf,
   patternOfNumber,
-  protocolVersions,
 } from '../src/negotiation.ts'
 
 const { more, response } = messageFlags
@@ -320,7 +319,6 @@ test('a choice is what both sides can, the best of it, and fails only where ther
       assert.deepEqual(choice, {
         version: Math.max(...versions),
         suite: suites[0],
-        isForward: true,
         compression: compressions[0] ?? 'none',
       })
       return isOffered(choice, initiator)
@@ -330,24 +328,15 @@ test('a choice is what both sides can, the best of it, and fails only where ther
 
 test('offers of a later version that we do not know are passed over', () => {
   verifies('R012')
-  const offer = { versionMin: 1, versionMax: 200, suites: [77, 1, 2], compressions: [9, 1] }
+  const offer = { versionMin: 1, versionMax: 200, suites: [77, 17, 18], compressions: [9, 1] }
   assert.deepEqual(chooseFrom(offer, defaultAbilities), {
-    version: 1,
+    version: 2,
     suite: 'chacha20-poly1305',
-    isForward: false,
     compression: 'lz4',
   })
 })
 
-test('the version table has a line for every version that is spoken by default', () => {
-  verifies('R035')
-  for (
-    let version = defaultAbilities.versionMin;
-    version <= defaultAbilities.versionMax;
-    version += 1
-  ) {
-    assert.ok((protocolVersions[version]?.features.length ?? 0) > 0)
-  }
+test('the first byte of a handshake names its pattern', () => {
   assert.deepEqual(
     Object.values(handshakePatterns).map(({ number }) => number),
     [1, 2, 3, 4, 5],

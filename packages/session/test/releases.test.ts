@@ -3,7 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { acceptSession, defaultAbilities, dialSession, Releases } from '@myelin/session'
+import { verifies } from '@myelin/testkit'
+import { encodeHello } from '../src/handshake/handshake-payload.ts'
 import { connect, type Party, party, until, wire } from './pair.ts'
+import { helloOf, rogueHello, rogueResponder } from './rogue.ts'
 
 const abilities = { ...defaultAbilities, extensions: ['release'] } as const
 
@@ -24,14 +27,14 @@ async function talk(alice: Party, bob: Party): Promise<void> {
 }
 
 test('both sides learn the release of the other', async () => {
-  const [alice, bob] = [running('0.2.0'), running('1.10.3-rc.1')]
+  const [alice, bob] = [running('0.5.0'), running('1.10.3-rc.1')]
   await talk(alice, bob)
-  assert.deepEqual([heard(alice, bob), heard(bob, alice)], ['1.10.3-rc.1', '0.2.0'])
+  assert.deepEqual([heard(alice, bob), heard(bob, alice)], ['1.10.3-rc.1', '0.5.0'])
 })
 
-test('a peer that goes back to a release without the extension is unknown again', async () => {
+test('a peer that stops telling its release is unknown again', async () => {
   for (const isCalled of [true, false]) {
-    const [alice, bob] = [running('0.2.0'), running('0.3.0')]
+    const [alice, bob] = [running('0.5.0'), running('0.6.0')]
     await talk(alice, bob)
     const earlier = party({ keys: bob.keys, record: () => bob.record })
     await (isCalled ? talk(alice, earlier) : talk(earlier, alice))
@@ -40,9 +43,9 @@ test('a peer that goes back to a release without the extension is unknown again'
 })
 
 test('a text that is no version is not kept', async () => {
-  const texts = ['', '0.2', '0.2.0\n', '0.2.0 run this', '\x1b[2J1.0.0', `0.2.0-${'x'.repeat(17)}`]
+  const texts = ['', '0.2', '0.5.0\n', '0.5.0 run this', '\x1b[2J1.0.0', `0.5.0-${'x'.repeat(17)}`]
   for (const text of texts) {
-    const [alice, bob] = [running('0.2.0'), running(text)]
+    const [alice, bob] = [running('0.5.0'), running(text)]
     await talk(alice, bob)
     assert.equal(heard(alice, bob), undefined, text)
   }
@@ -55,7 +58,7 @@ test('a side that is reached over a hidden path agrees to no release', async () 
     ['dark', 0],
     ['dark', 1],
   ] as const) {
-    const [alice, bob] = [running('0.2.0'), running('0.2.0')]
+    const [alice, bob] = [running('0.5.0'), running('0.5.0')]
     const ends = await wire()
     Object.assign(ends[side], { transport })
     const [near] = await Promise.all([
@@ -70,24 +73,62 @@ test('a side that is reached over a hidden path agrees to no release', async () 
 })
 
 test('a peer that is refused is told no release', async () => {
-  const alice = running('0.2.0')
+  const alice = running('0.5.0')
   const bob = party({
     abilities,
-    releases: new Releases('0.2.0'),
+    releases: new Releases('0.5.0'),
     authorize: () => ({ isAdmitted: false, code: 'SESSION_NOT_TRUSTED' }),
   })
   await assert.rejects(connect(alice, bob))
   assert.equal(heard(alice, bob), undefined)
 })
 
-test('0.2.0 is told from the first build of 0.3.0 with the same number by its handshake', async () => {
-  const withProofs = (release: string) =>
-    party({ abilities, releases: new Releases(release), postQuantum: () => undefined })
+/** Up to 0.4.0, agents know only version 1. */
+function released(release: string): Party {
+  return party({ abilities: { ...abilities, versionMax: 1 }, releases: new Releases(release) })
+}
+
+test('agents agree on version 2, and on version 1 with one of 0.4.0', async () => {
+  verifies('R035')
+  const [alice, bob, earlier] = [running('0.5.0'), running('0.5.0'), released('0.4.0')]
+  const version = async (one: Party, other: Party) =>
+    (await connect(one, other)).near.agreement.version
+  assert.deepEqual(
+    [await version(alice, bob), await version(alice, earlier), await version(earlier, alice)],
+    [2, 1, 1],
+  )
+})
+
+test('a peer before 0.4.0 is refused before its session opens, and both sides name the upgrade', async () => {
   for (const isCalled of [true, false]) {
-    const alice = withProofs('0.3.0')
-    const peers = [running('0.2.0'), withProofs('0.2.0'), running('0.3.0')]
-    for (const peer of peers) await (isCalled ? talk(alice, peer) : talk(peer, alice))
-    const legacy = peers.map(({ keys }) => alice.environment.releases?.isLegacy(keys.agent))
-    assert.deepEqual(legacy, [true, false, false])
+    const [alice, old] = [running('0.5.0'), released('0.3.0')]
+    const [caller, called] = isCalled ? [alice, old] : [old, alice]
+    const ends = await wire()
+    const opened = () => assert.fail('the session has opened')
+    const handlersOf = (one: Party) => ({ ...one.handlers, ...(one === alice && { opened }) })
+    const dialing = dialSession(ends[0], caller.environment, { handlers: handlersOf(caller) })
+    const accepting = acceptSession(ends[1], called.environment, { handlers: handlersOf(called) })
+    const [ours, theirs] = isCalled ? [dialing, accepting] : [accepting, dialing]
+    // As the caller, the old agent has opened its session before it is refused.
+    const ending = theirs.then(async () => {
+      await until(() => old.ended.length > 0)
+      throw old.ended[0]
+    })
+    const code = 'SESSION_VERSION'
+    const message = `${old.keys.agent} runs Myelin 0.3.0; upgrade it to 0.4.0 or later`
+    await Promise.all([
+      assert.rejects(ours, { code, message }),
+      assert.rejects(ending, { code, message: /your Myelin 0\.3\.0 is too old; upgrade it/ }),
+    ])
   }
+})
+
+test('a peer without request notes is refused in the handshake', async () => {
+  const [alice, old] = [running('0.5.0'), party()]
+  const refusal = { code: 'SESSION_VERSION', message: /0\.1\.0; upgrade it to 0\.4\.0/ }
+  const hello = encodeHello(helloOf(old, { suites: [18, 17, 2, 1] }))
+  await assert.rejects((await rogueHello(old, alice, hello)).accepting, refusal)
+  const [near, far] = await wire()
+  const dialing = dialSession(near, alice.environment, { handlers: alice.handlers })
+  await Promise.all([assert.rejects(dialing, refusal), rogueResponder(old, far, { suite: 18 })])
 })

@@ -308,7 +308,7 @@ test('an accept that brings a record is none for a resumption', async () => {
       timestampMs: clock.wallMs(),
       challenge: new Uint8Array(32),
       version: 1,
-      suite: 18,
+      suite: 18 + 8,
       compression: 0,
       record,
       certificates: new Uint8Array(0),

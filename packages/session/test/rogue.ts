@@ -87,7 +87,7 @@ export function helloOf(party: Party, changes: Partial<Hello> = {}): Hello {
     nonce,
     versionMin: 1,
     versionMax: 1,
-    suites: [2, 1],
+    suites: [18, 17, 8],
     compressions: [2, 1, 0],
     ...changes,
   }
@@ -189,7 +189,7 @@ export async function rogueResponder(
     timestampMs: rogue.environment.clock.wallMs(),
     challenge: systemRandom.fill(new Uint8Array(32)),
     version: 1,
-    suite: 2,
+    suite: 18 + 8,
     compression: 2,
     record: rogue.record.encoded,
     certificates: none,

@@ -12,13 +12,11 @@ import {
   type Session,
 } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
-import { encodeFrame, requestNotes } from '@myelin/wire'
 import { dataWindowBytesMin } from '../src/limits.ts'
 import { connect, type Party, party, until } from './pair.ts'
-import { refused } from './rogue-frames.ts'
 import { attempt, bytes } from './scene.ts'
 
-const abilities = { ...defaultAbilities, extensions: ['requests', 'early-data'] } as const
+const abilities = { ...defaultAbilities, extensions: ['early-data'] } as const
 
 /** Bob keeps what arrives, and answers nothing. */
 function parties(ofBob = {}) {
@@ -114,21 +112,6 @@ test('a request of the first packet gets its deadline, keeps its session awake a
   await until(() => servedAt(bob).isCancelled)
 })
 
-test('a peer of release 0.1 gets no notes, and its requests end with its session', async () => {
-  const { clock, alice, bob } = parties({ abilities: defaultAbilities })
-  alice.holds = true
-  const { near, far } = await connect(alice, bob)
-  const late = assert.rejects(near.request('data', bytes('x'), { timeoutMs: 10 }))
-  abortable(near, bytes('y'))()
-  abortable(far, bytes('z'))
-  await clock.advance(10)
-  await late
-  await near.ping()
-  assert.deepEqual([bob.messages.length, servedAt(alice).remainingMs], [2, Infinity])
-  await far.close()
-  await until(() => servedAt(alice).isCancelled)
-})
-
 test('a peer that sends parts without credit loses its session', async () => {
   const { alice, bob } = parties()
   const { near } = await connect(alice, bob)
@@ -164,7 +147,3 @@ test('without a deadline, a reader waits a minute for each value and any time fo
   await late
   await until(() => servedAt(bob).reason().code === 'SESSION_REQUEST_TIMEOUT')
 })
-
-refused('a request note needs its extension', 'SESSION_PROTOCOL', ({ send }) =>
-  send(encodeFrame.requestNote(requestNotes.cancel, 0, 0)),
-)

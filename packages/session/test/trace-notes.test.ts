@@ -20,7 +20,7 @@ function pendingWith(notes: ReturnType<typeof notesOf>, pending = new PendingTra
   return pending
 }
 
-test('a context is nine notes of credit, which earlier releases ignore', () => {
+test('a context is nine notes of credit', () => {
   const values = '804bf92f 813577b3 824da6a3 83ce929d 840e0e47 853600f0 8667aa0b 87a902b7 88010003'
   const frames = values.split(' ').map((value) => `110200000007${value}`)
   assert.equal(hexEncode(encodeTraceNotes(7, 3, trace) ?? assert.fail()), frames.join(''))

@@ -179,7 +179,9 @@ test('no secret is in a log, in an error or in what a session prints', async () 
   const errors = await failuresOf(alice, bob)
   const seen = [near, far, alice.environment, bob.environment, alice.keys, bob.keys, ...candidates]
   const live = seen.map(printed)
-  errors.push(await near.request('echo', utf8Encode('x'), { timeoutMs: 0 }).catch((e) => e))
+  const late = near.request('echo', utf8Encode('x'), { timeoutMs: 0 }).catch((e) => e)
+  await clock.advance(1)
+  errors.push(await late)
   await Promise.all([near.close(), far.close()])
   errors.push(...alice.ended, ...bob.ended)
 

@@ -118,7 +118,7 @@ export class Reception implements Disposable {
       resumptions: undefined,
       releases: undefined,
       newest: new NewestRecords(),
-      abilities: { ...core.environment.abilities, extensions: ['requests'] },
+      abilities: { ...core.environment.abilities, extensions: [] },
       authorize: ({ peer }) =>
         isKnown(peer.agent)
           ? { isAdmitted: false, code: 'SESSION_NOT_TRUSTED' }

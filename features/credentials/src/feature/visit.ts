@@ -26,7 +26,6 @@ import {
 import { onionRoutes } from '@myelin/onion/feature'
 import {
   AnswerReader,
-  defaultAbilities,
   dialSession,
   RequestFailure,
   type RequestOptions,
@@ -92,7 +91,6 @@ export async function dialVisit(host: CredentialHost, call: Call): Promise<Sessi
     // The other agent is judged as in any session: by trust, certificate and post-quantum key.
     authorize: core.environment.authorize,
     postQuantum: () => undefined,
-    abilities: { ...defaultAbilities, extensions: ['requests'] },
   })
   return await dialSession(stream, environment, {
     expected: to,

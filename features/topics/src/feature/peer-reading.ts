@@ -42,7 +42,7 @@ export function peerLog({ fabric }: FeatureHost, publisher: AgentId, topic: stri
       .request(publisher, readType, question, { signal })
       .catch((error: unknown) => {
         if (!/^FABRIC_(NO_HANDLER|TYPE_UNKNOWN)$/.test(Object(error).code)) throw error
-        throw unknown('retains no topics; it may have a version before 0.4.0')
+        throw unknown('retains no topics')
       })
     const answer = decodeAnswer(payload, publisher)
     if (!answer.ok) throw new Error(`the answer of the publisher is invalid: ${answer.fault}`)

@@ -60,7 +60,7 @@ export class Health {
     // A transfer shows that the session works, and a padded ping costs a whole cell on every hop.
     if (isMoving && session.isPadded && options.roundTripMsMax === undefined)
       this.#isWaiting = false
-    // A peer before 0.3.0 ignores a ping while its transport is full.
+    // A peer answers only a few pings while its transport is full.
     else if (!this.#isWaiting || isMoving) this.#ping(session, options)
     if (this.misses >= missesMax) return 'unresponsive'
     if (this.stalls >= missesMax) return 'stalled'

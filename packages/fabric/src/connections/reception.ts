@@ -117,8 +117,10 @@ export class Reception {
         isRoaming: needsRoaming(stream) || stream.transport === 'websocket',
       })
     } catch (error) {
-      const reason = (error as SessionError).code
-      const detail = `${reason} ${stream.remoteAddress}`
+      const { code: reason, message } = error as SessionError
+      // The operator has to learn which agent needs the upgrade.
+      const hint = reason === 'SESSION_VERSION' ? `: ${message}` : ''
+      const detail = `${reason} ${stream.remoteAddress}${hint}`
       log.record({ kind: 'handshake-refused', severity: 'warning', reason, detail })
     } finally {
       caller.leave()

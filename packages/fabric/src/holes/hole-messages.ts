@@ -47,10 +47,7 @@ export interface Offer {
   readonly guesses: boolean
 }
 
-/**
- * Stands in `local` of an agent that answers full probes. Earlier releases refuse an offer with an
- * unknown field, but skip an address that they cannot probe.
- */
+/** Stands in `local` of an agent that answers full probes, as all do. Agents of 0.4.0 look for it. */
 export const fullProbesMark = '/full-probes'
 
 export const offerType: MessageType<Offer> = schemaType<Offer>({

@@ -236,8 +236,7 @@ export class HolePunching implements AgentNat, Disposable {
     const [first, second] = isInitiator ? [own, theirs] : [theirs, own]
     const secret = hkdfExtract('sha256', second.secret, first.secret)
     wipe(own.secret)
-    const hasFullProbes = theirs.local.includes(fullProbesMark)
-    const hole = new Hole({ secret, isInitiator, hasFullProbes, port, clock, random, admits })
+    const hole = new Hole({ secret, isInitiator, port, clock, random, admits })
     try {
       const shared = { guesses: this.#guesses, signal: this.#closing.signal }
       const way = await punch({ ...this.#parts, ...shared, hole, own, peer: theirs, isInitiator })

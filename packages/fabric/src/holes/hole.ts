@@ -16,8 +16,6 @@ export interface HoleParts {
   /** Is wiped. */
   readonly secret: Uint8Array
   readonly isInitiator: boolean
-  /** Whether the peer answers full probes. Otherwise a small echo has to do. */
-  readonly hasFullProbes?: boolean
   readonly port: HolePort
   readonly clock: Clock
   readonly random: Random
@@ -133,9 +131,9 @@ export class Hole implements Disposable {
 
   #echoed(from: Path): void {
     const isFirst = this.#path === undefined
-    const { isInitiator, hasFullProbes } = this.#parts
+    const { isInitiator } = this.#parts
     const isNew = !this.#proven.some((path) => isSame(path, from))
-    if (isSame(from, this.#wanted) || (isFirst && isInitiator && !hasFullProbes)) this.#use(from)
+    if (isSame(from, this.#wanted)) this.#use(from)
     else if (isFirst && isNew && this.#proven.length < pathsMax) {
       this.#proven.push(from)
       if (isInitiator) this.#probeFully([from])

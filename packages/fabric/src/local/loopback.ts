@@ -195,7 +195,7 @@ function localTo(environment: SessionEnvironment): SessionEnvironment {
     ...rest,
     isLoopback: true,
     authorize: () => ({ isAdmitted: true, roles: [] }),
-    abilities: { ...environment.abilities, compressions: [], extensions: ['requests'] },
+    abilities: { ...environment.abilities, compressions: [], extensions: [] },
     // Each end would take the nonce of the other for a replay of its own.
     nonces: new NonceCache(2),
     resumptions: undefined,

@@ -56,14 +56,10 @@ export function stayInTouch(first: AgentId, parts: ContactParts): Contact {
       } catch (error) {
         if (signal.aborted) return
         const reason = describeError(error)
-        // An earlier release refuses the question, which keeps the session in use all the same.
-        if (reason.includes('unknown action')) waitMs = taskWaitMs
-        else {
-          failures += 1
-          coordinator = undefined
-          waitMs = backoffMs(failures, random, retry)
-          if (failures === 1) logger.log('info', 'coordinator-lost', { reason })
-        }
+        failures += 1
+        coordinator = undefined
+        waitMs = backoffMs(failures, random, retry)
+        if (failures === 1) logger.log('info', 'coordinator-lost', { reason })
       }
       await sleep(clock, waitMs, signal).catch(() => {})
     }

@@ -8,7 +8,7 @@ export interface Publication<Payload = unknown> extends Received<Payload> {
   readonly topic: string
   /**
    * Counts the publications of its publisher on this topic, from 1 at each start of the publisher.
-   * Those of agents before 0.4.0 and of programs of the same agent have none.
+   * Those of programs of the same agent have none.
    */
   readonly number?: number | undefined
   /** What this subscription has missed of the publisher and topic since its last publication. */

@@ -5,6 +5,7 @@ import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
 import {
   Bandwidth,
   needsScheme,
+  protocolVersions,
   type RecordScheme,
   Releases,
   Resumptions,
@@ -75,13 +76,11 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
     // The FIPS provider may lack ML-DSA and ML-KEM, so peers are not asked to show a binding.
     ...(!isFipsMode() && { postQuantum: () => parts.binding?.current() }),
     abilities: {
-      versionMin: 1,
-      versionMax: 1,
+      ...protocolVersions,
       suites: withSchemes(suitesOf(session, clock), session, parts.schemes),
       schemes: parts.schemes,
       compressions: compression.algorithms,
       extensions: [
-        'requests',
         ...(session.earlyData ? (['early-data'] as const) : []),
         ...(session.roaming ? (['roaming'] as const) : []),
         ...(version === undefined ? [] : (['release'] as const)),

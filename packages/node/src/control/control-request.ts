@@ -1,7 +1,7 @@
 // The control methods that ask one peer: for one value, or for all that its handler yields.
 
 import { base64urlEncode, emptyBytes } from '@myelin/base'
-import { FabricError, type Received } from '@myelin/fabric'
+import type { Received } from '@myelin/fabric'
 import { isFixedLimit, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethods } from './control-protocol.ts'
@@ -19,17 +19,11 @@ export async function request(message: Params, parts: CallParts): Promise<Answer
   return describeAnswer(await answer, parts)
 }
 
-/** A peer of release 0.1 is asked for one value, because it has no more. */
 export async function* requestStream(message: Params, parts: CallParts): AsyncGenerator<Answer> {
   const local = localRequest(message, parts)
   const asked = local?.asked ?? (await prepare(message, parts))
-  try {
-    for await (const value of (local?.program ?? parts.agent).requestStream(...asked))
-      yield describeAnswer(value, parts)
-  } catch (error) {
-    if (!(error instanceof FabricError) || error.code !== 'FABRIC_PEER_OUTDATED') throw error
-    yield describeAnswer(await parts.agent.request(...asked), parts)
-  }
+  for await (const value of (local?.program ?? parts.agent).requestStream(...asked))
+    yield describeAnswer(value, parts)
 }
 
 export function describeAnswer(

@@ -79,11 +79,6 @@ export class Contacts {
     return this.#releases?.isTemporary(agent) === true
   }
 
-  /** Whether the peer is known to run 0.2.0. */
-  isLegacy(agent: AgentId): boolean {
-    return this.#releases?.isLegacy(agent) === true
-  }
-
   #note(event: PeerEvent): void {
     const agent = event.kind === 'connected' ? event.peer.agent : event.agent
     // A peer that has called for the first time has no failure to clear.

@@ -77,6 +77,8 @@ export function reachMend(agent: string, reason = ''): string {
     return 'that agent runs, but a certificate was refused at the last attempt; to see whose, run here and there: myelin doctor'
   if (/\bSESSION_NOT_TRUSTED/.test(reason))
     return `that agent runs, but one does not trust the other; use "myelin invite" and "myelin join", or see: ${explain}`
+  if (/\bSESSION_VERSION/.test(reason))
+    return 'that agent runs, but the two releases have no protocol in common; upgrade the older one'
   return `start that agent, or see which addresses were tried: ${explain}`
 }
 

@@ -27,6 +27,7 @@ PATTERNS = {
     1: b"Noise_XKhfs_25519+MLKEM768_ChaChaPoly_SHA256",
     2: b"Noise_XXhfs_25519+MLKEM768_ChaChaPoly_SHA256",
 }
+REQUESTS = 8
 HEAD_BYTES = {
     0: 1,
     1: 9,
@@ -43,6 +44,7 @@ HEAD_BYTES = {
     13: 9,
     14: 13,
     15: 5,
+    17: 10,
 }
 WINDOW = 1 << 20
 
@@ -103,7 +105,7 @@ class Direction:
 
     def __init__(self, key, agreement):
         self.secret = hkdf_expand(key, b"myelin traffic" + agreement, 32)
-        self.cipher = ChaCha20Poly1305 if agreement[1] == 1 else AESGCM
+        self.cipher = ChaCha20Poly1305 if agreement[1] == 17 + REQUESTS else AESGCM
         self._derive()
 
     def _derive(self):
@@ -173,7 +175,7 @@ class Session:
         if self.pattern == 1:
             noise.mix_key(self.ephemeral.exchange(X25519PublicKey.from_public_bytes(self.token.static)))
         message += noise.encrypt(self.kem.public_key().public_bytes_raw())
-        offers = bytes([1, 1, 1, self.suite, 1, 0])
+        offers = bytes([2, 2, 2, 16 + self.suite, REQUESTS, 1, 0])
         message += noise.encrypt(struct.pack(">Q", self.started_ms) + os.urandom(32) + offers)
         self.wire.send_clear(bytes([self.pattern]) + message)
 
@@ -193,7 +195,7 @@ class Session:
             noise.mix_key(self.ephemeral.exchange(X25519PublicKey.from_public_bytes(static)))
         accept = noise.decrypt(rest)
         challenge, self.agreement = accept[8:40], accept[40:43]
-        assert self.agreement == bytes([1, self.suite, 0]), self.agreement
+        assert self.agreement == bytes([2, 16 + self.suite + REQUESTS, 0]), self.agreement
         length = struct.unpack(">H", accept[43:45])[0]
         record = accept[45 : 45 + length]
         assert accept[45 + length :] == b"\0\0"

@@ -53,7 +53,6 @@ export interface FrameRouterParts {
   readonly retention: Pick<Retention, 'mustCopy' | 'take'>
   readonly requests: Pick<Requests, 'resolve' | 'reject' | 'takePart' | 'expectAnswer'>
   readonly served: ServedRequests
-  readonly takesNotes: boolean
   readonly types: Pick<TypeNames, 'nameOf' | 'learn'>
   readonly streams: StreamTable
   readonly session: {
@@ -95,7 +94,7 @@ export class FrameRouter implements FrameSink {
   ): void {
     const { lifecycle, receiver } = this.#parts
     if (lifecycle.isClosed) return
-    if ((flags & messageFlags.streamed) !== 0 && !this.#isPart(flags)) {
+    if ((flags & messageFlags.streamed) !== 0 && !isPart(flags)) {
       lifecycle.fail('SESSION_PROTOCOL', 'a part of an answer where none can be')
       return
     }
@@ -224,10 +223,9 @@ export class FrameRouter implements FrameSink {
   }
 
   requestNoteReceived(note: number, id: number, value: number): void {
-    const { served, requests, lifecycle, takesNotes } = this.#parts
+    const { served, requests, lifecycle } = this.#parts
     if (lifecycle.isClosed) return
-    if (!takesNotes) lifecycle.fail('SESSION_PROTOCOL', 'a request note although none was agreed')
-    else if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
+    if (note === requestNotes.credit && value === 0) requests.expectAnswer(id)
     else if (note === requestNotes.credit && value === largeRecordsNote)
       acceptLargeRecords(this.#parts.connection, this.#parts.owner.agreement.suite)
     else if (note === requestNotes.credit && value >= traceNoteMin) this.#noteTrace(id, value)
@@ -235,13 +233,13 @@ export class FrameRouter implements FrameSink {
   }
 
   #inviteLargeRecords(messageBytes: number): void {
-    const { connection, lifecycle, owner, session, takesNotes } = this.#parts
+    const { connection, lifecycle, owner, session } = this.#parts
     const arrival = {
       messageBytes,
       suite: owner.agreement.suite,
       unusedId: session.outgoing.nextId,
     }
-    const note = takesNotes && inviteLargeRecords(connection, arrival)
+    const note = inviteLargeRecords(connection, arrival)
     if (note) lifecycle.control(note)
   }
 
@@ -301,11 +299,6 @@ export class FrameRouter implements FrameSink {
     if (message.served !== undefined) served.keep(message.served)
   }
 
-  #isPart(flags: number): boolean {
-    const { response, failure } = messageFlags
-    return this.#parts.takesNotes && (flags & (response | failure)) === response
-  }
-
   #servedOf(id: number, isWhole: boolean): ServedRequest | undefined {
     const { served } = this.#parts
     return isWhole ? served.begin(id, this.#liveness.lastHeardMs) : served.complete(id)
@@ -356,6 +349,11 @@ export class FrameRouter implements FrameSink {
     } else if ((flags & messageFlags.failure) === 0) requests.resolve(id, message)
     else requests.reject(id, decodeFailure(payload))
   }
+}
+
+function isPart(flags: number): boolean {
+  const { response, failure } = messageFlags
+  return (flags & (response | failure)) === response
 }
 
 function kindOf(flags: number): MessageKind {

@@ -8,6 +8,7 @@ import type { Connection } from '../connection.ts'
 import {
   closeCodes,
   codeOfNumber,
+  outdatedPeer,
   refusal,
   SessionError,
   type SessionErrorCode,
@@ -16,11 +17,13 @@ import { decodeAlert } from '../handshake/alert.ts'
 import { controlBacklogBytesMax } from '../limits.ts'
 import type { Sender } from '../messages/sender.ts'
 import type { RecordWriter } from '../records/record-writer.ts'
+import type { Session } from '../session.ts'
 import type { SessionEnvironment } from '../session-options.ts'
 import { CloseDrain, type CloseDrainParts } from './close-drain.ts'
 
 export interface LifecycleParts extends CloseDrainParts {
   readonly environment: SessionEnvironment
+  readonly owner: CloseDrainParts['owner'] & Pick<Session, 'peer'>
   readonly connection: Connection
   readonly writer: RecordWriter
   readonly sender: Sender
@@ -146,6 +149,12 @@ export class Lifecycle {
     this.#sayGoodbye(refusal(code, detail === undefined ? {} : { detail }))
   }
 
+  /** Ends the session because the peer's release is too old. The peer shows the reason to its user. */
+  refuseOutdated(release: string): void {
+    const reason = `your Myelin ${release} is too old; upgrade it to 0.4.0 or later`
+    this.#sayGoodbye(outdatedPeer(this.#parts.owner.peer.agent, release), reason)
+  }
+
   check(code: SessionErrorCode | undefined): void {
     if (code !== undefined) this.fail(code)
   }
@@ -193,8 +202,8 @@ export class Lifecycle {
     this.#gone?.resolve()
   }
 
-  #sayGoodbye(error: SessionError): void {
-    this.#parts.writer.control(encodeFrame.close(closeCodes[error.code], ''))
+  #sayGoodbye(error: SessionError, reason = ''): void {
+    this.#parts.writer.control(encodeFrame.close(closeCodes[error.code], reason))
     this.#parts.writer.flush()
     this.#end(error)
     this.#parts.connection.stream.end()

@@ -34,7 +34,6 @@ export interface OutgoingParts {
   readonly requests: Requests
   readonly session: { readonly path: { start(): void } }
   /** Whether the peer knows request notes. */
-  readonly takesNotes: boolean
 }
 
 export class Outgoing {
@@ -54,7 +53,6 @@ export class Outgoing {
     this.#parts = parts
     this.#liveness = liveness
     parts.sender.scheduler.requests = parts.requests
-    parts.sender.scheduler.takesNotes = parts.takesNotes
     parts.sender.scheduler.connection = parts.connection
   }
 
@@ -162,8 +160,8 @@ export class Outgoing {
 
   /** Sends a note about a request. One that has not left is taken back instead of cancelled. */
   tell(note: number, id: number, value: number): void {
-    const { sender, lifecycle, takesNotes } = this.#parts
-    if ((note === requestNotes.cancel && sender.scheduler.withdraw(id)) || !takesNotes) return
+    const { sender, lifecycle } = this.#parts
+    if (note === requestNotes.cancel && sender.scheduler.withdraw(id)) return
     const send = () => lifecycle.control(encodeFrame.requestNote(note, id, value))
     // A request of the first packet is in flight before this side has sent its settings.
     if (lifecycle.isConfirmed) send()
@@ -171,8 +169,8 @@ export class Outgoing {
   }
 
   /**
-   * Tells callers that their answers wait behind other data. Credit of 0 grants nothing, so a peer
-   * that does not know its meaning ignores it.
+   * Tells callers that their answers wait behind other data. Credit of 0 grants nothing, and
+   * has this meaning instead.
    */
   announceQueuedAnswers(): void {
     const { sender, writer } = this.#parts
@@ -294,9 +292,9 @@ export class Outgoing {
 
   /** Contexts do not wait in the outbox, so they are dropped while the transport is far behind. */
   #sendTrace(id: number, index: number, trace: string, payload?: Uint8Array): void {
-    const { connection, environment, lifecycle, takesNotes, writer } = this.#parts
+    const { connection, environment, lifecycle, writer } = this.#parts
     const { stream } = connection
-    if (!carriesTraces(stream) || !takesNotes || !lifecycle.isOpen || !lifecycle.isConfirmed) return
+    if (!carriesTraces(stream) || !lifecycle.isOpen || !lifecycle.isConfirmed) return
     if (stream.bufferedBytes > traceBacklogBytesMax) return
     const notes = encodeTraceNotes(id, index, trace)
     if (notes !== undefined) lifecycle.control(notes)

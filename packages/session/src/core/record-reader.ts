@@ -2,7 +2,6 @@
 // peer's key updates. It is the inverse of record-writer.ts.
 
 import {
-  type CompressionName,
   decompress,
   type FrameFault,
   type FrameSink,
@@ -15,14 +14,16 @@ import {
 } from '@myelin/wire'
 import { noteReceived } from '#platform'
 import { pingsMax, recordBytesMax } from '../limits.ts'
+import type { Agreement } from '../negotiation.ts'
 import type { RecordOpener } from '../records/record-cipher.ts'
 import { release } from '../records/release.ts'
+import { outdatedRelease } from '../releases.ts'
 import type { Lifecycle } from './lifecycle.ts'
 
 export interface RecordReaderParts {
   readonly opener: RecordOpener
-  readonly owner: { readonly agreement: { readonly compression: CompressionName } }
-  readonly lifecycle: Pick<Lifecycle, 'isClosed' | 'awaitsSettings' | 'fail'>
+  readonly owner: { readonly agreement: Pick<Agreement, 'version' | 'compression'> }
+  readonly lifecycle: Pick<Lifecycle, 'isClosed' | 'awaitsSettings' | 'fail' | 'refuseOutdated'>
   /** Learns the memory of each record before its frames are read. */
   readonly retention: { begin(recordBytes: number): void }
 }
@@ -51,10 +52,7 @@ export class RecordReader {
     }
     const record = (flags & packetFlags.compressed) === 0 ? opened : this.#decompress(opened)
     if (record === undefined) return
-    if (this.#parts.lifecycle.awaitsSettings && !beginsSession(record[0])) {
-      this.#parts.lifecycle.fail('SESSION_PROTOCOL', 'the first frame is not the settings')
-      return
-    }
+    if (this.#parts.lifecycle.awaitsSettings && !this.#acceptsFirst(record)) return
     // Short records share memory, and one message would keep all of it in use.
     this.#parts.retention.begin(record.buffer.byteLength)
     this.#pingsInRecord = 0
@@ -88,6 +86,15 @@ export class RecordReader {
     if (this.#isKeyUpdateDue)
       this.#parts.lifecycle.fail('SESSION_PROTOCOL', 'two key updates in one record')
     this.#isKeyUpdateDue = true
+  }
+
+  #acceptsFirst(record: Uint8Array): boolean {
+    const { owner, lifecycle } = this.#parts
+    const outdated = owner.agreement.version === 1 ? outdatedRelease(record) : undefined
+    if (outdated !== undefined) lifecycle.refuseOutdated(outdated)
+    else if (!beginsSession(record[0]))
+      lifecycle.fail('SESSION_PROTOCOL', 'the first frame is not the settings')
+    return !lifecycle.isClosed
   }
 
   #updateKey(): void {

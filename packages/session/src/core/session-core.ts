@@ -52,13 +52,11 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   constructor(given: SessionParts, secrets: RecordSecrets, resting?: Waking) {
     const { clock, buffers, rekey, recordBytes } = given.environment
     const { agreement } = given.owner
-    const [suite, isForward] = [agreement.scheme ?? agreement.suite, agreement.isForward]
+    const suite = agreement.scheme ?? agreement.suite
     const transport = given.connection.stream.lanes
     const writing = { buffers, clock, rekey, recordBytes }
     // This comes before the ciphers of the main stream, which take the secrets and change them.
-    this.lanes =
-      transport &&
-      new Lanes({ transport, session: this, suite, secrets, isRooted: isForward !== true, writing })
+    this.lanes = transport && new Lanes({ transport, session: this, suite, secrets, writing })
     const parts = assemble(this, given, secrets, resting)
     this.#parts = parts
     this.lifecycle = parts.lifecycle
@@ -243,7 +241,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     if (releases !== undefined && owner.agreement.extensions?.includes('release'))
       for (const text of releases.textsAs(environment.keys.agent))
         this.control(encodeFrame.release(text))
-    // The peer may have gone back to a release that tells none.
+    // The peer may have stopped telling its release.
     else releases?.note(owner.peer.agent, undefined)
     this.liveness.settingsMs = environment.clock.monotonicMs()
     writer.flush()

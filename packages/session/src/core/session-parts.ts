@@ -109,7 +109,6 @@ export function assemble<Core extends CoreCallbacks>(
     session.control(encodeFrame.maxData(limit))
     session.path.start()
   }
-  const takesNotes = owner.agreement.extensions?.includes('requests') === true
   const drained = () => {
     served.drained()
     handlers.drain?.(owner)
@@ -123,9 +122,8 @@ export function assemble<Core extends CoreCallbacks>(
     marked: (): void => session.path.start(),
   })
   const sender = new Sender({ writer, streams, window: sendWindow }, drained, counts, limited)
-  const served: ServedRequests = new ServedRequests({ clock, isAgreed: takesNotes, sender })
+  const served: ServedRequests = new ServedRequests({ clock, sender })
   return {
-    takesNotes,
     served,
     session,
     environment,

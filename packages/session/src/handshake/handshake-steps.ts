@@ -9,7 +9,7 @@ import {
   type P256Companion,
   type PeerRecord,
 } from '@myelin/identity'
-import { refusal, type SessionError, type SessionErrorCode } from '../errors.ts'
+import { outdatedPeer, refusal, type SessionError, type SessionErrorCode } from '../errors.ts'
 import { handshakeBytesMax } from '../limits.ts'
 import {
   type Abilities,
@@ -21,6 +21,7 @@ import {
   type HandshakePattern,
   handshakePatterns,
   isOffered,
+  requestsNumber,
   schemeOf,
   suiteNumberOf,
 } from '../negotiation.ts'
@@ -88,8 +89,6 @@ export interface Established {
   readonly early?: EarlyData | undefined
   /** The fingerprint of the ML-DSA key that the peer has proved, if any. */
   readonly postQuantumKey?: string | undefined
-  /** After a full handshake: whether the peer has shown that it knows no post-quantum proofs. */
-  readonly predatesProofs?: boolean | undefined
   /** Set until the bindings of this handshake are proved. */
   readonly unproved?: Unproved | undefined
 }
@@ -139,6 +138,7 @@ export function judgeHello(
   if (isOutside(hello.timestampMs, nowMs, timestampWindowMs))
     return failed('SESSION_TIMESTAMP', describeSkew(hello.timestampMs, nowMs))
   if (!nonces.accept(hello.nonce)) return failed('SESSION_NONCE_REPEATED')
+  if (!hello.suites.includes(requestsNumber)) return { kind: 'failed', error: outdatedPeer() }
   const agreement = chooseFrom(hello, abilities)
   return typeof agreement === 'string' ? failed(agreement) : { hello, agreement }
 }
@@ -151,6 +151,7 @@ export function judgeAccept(
 ): Agreement | FailedStep {
   if (isOutside(accept.timestampMs, nowMs, timestampWindowMs))
     return failed('SESSION_TIMESTAMP', describeSkew(accept.timestampMs, nowMs))
+  if ((accept.suite & requestsNumber) === 0) return { kind: 'failed', error: outdatedPeer() }
   const agreement = agreementOf(accept)
   return agreement !== undefined && isOffered(agreement, abilities)
     ? { ...agreement, ...schemeOf(agreement.suite, abilities) }
@@ -181,10 +182,7 @@ export function outcomeOf(
 ): Established {
   const transcript = noise.handshakeHash.slice()
   const split = noise.split()
-  // A peer without `forwardSuites` creates tickets that its session could create again, so it gets
-  // none.
-  const isResumable = context.resumptions !== undefined && outcome.agreement.isForward === true
-  const tickets = isResumable ? ticketsSecret(split) : undefined
+  const tickets = context.resumptions && ticketsSecret(split)
   const secrets = trafficSecrets(split, outcome.agreement)
   noise[Symbol.dispose]()
   const { isHybrid } = inherited ?? handshakePatterns[outcome.pattern]

@@ -190,7 +190,6 @@ export class AwaitingAccept {
       credentials: credentials.value,
       token: undefined,
       unproved,
-      predatesProofs: !shown && expectsProofs(context, this.#noise),
       epochMs,
     }
     return { kind: 'established', send, established: outcomeOf(this.#noise, context, outcome) }
@@ -328,7 +327,6 @@ export class AwaitingFinish {
       credentials: credentials.value,
       token: presented,
       unproved: unprovedOf({ shown, own: proofs?.own, acceptHash, secret: sealed?.secret }),
-      predatesProofs: !proofs && expectsProofs(this.#context, this.#noise),
       epochMs,
     }
     return { kind: 'established', established: outcomeOf(this.#noise, this.#context, outcome) }
@@ -337,11 +335,6 @@ export class AwaitingFinish {
   dispose(): void {
     this.#noise[Symbol.dispose]()
   }
-}
-
-/** An agent in FIPS mode knows proofs, and takes no part in them. */
-function expectsProofs(context: HandshakeContext, noise: HandshakeState): boolean {
-  return context.proofs !== undefined && !isP256Handshake(noise)
 }
 
 function choosePattern(isKeyKnown: boolean, isHybrid: boolean): HandshakePattern {

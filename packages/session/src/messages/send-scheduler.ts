@@ -57,8 +57,6 @@ export interface SchedulerParts {
 
 export class SendScheduler {
   requests: Pick<Requests, 'noteOf' | 'queued' | 'left' | 'isPending'> | undefined
-  /** Whether the peer knows request notes. */
-  takesNotes = false
   /** Says whether the peer has invited large records. */
   connection: { readonly writesLargeRecords: boolean } | undefined
   /** A closing session need not complete a request that was given up. */
@@ -196,7 +194,7 @@ export class SendScheduler {
       return true
     }
     if (!this.#window.admits() && !(isFirst && this.#mayOvertake(message))) return false
-    const noteBytes = isRequest && this.takesNotes ? requestNoteBytes : 0
+    const noteBytes = isRequest ? requestNoteBytes : 0
     const head = noteBytes + (isFirst ? messageHeaderBytes : messagePartHeaderBytes)
     const creditHead = isFirst ? messageCreditBytes : messagePartHeaderBytes
     const rest = message.payload.length - message.offset
@@ -251,8 +249,7 @@ export class SendScheduler {
     const [isFirst, isLast] = [offset === 0, offset + bytes === payload.length]
     const isRequest = (message.flags & messageFlags.request) !== 0
     const more = isLast ? 0 : messageFlags.more
-    const note =
-      (isRequest && this.takesNotes && this.requests?.noteOf(id, isFirst, isLast)) || emptyBytes
+    const note = (isRequest && this.requests?.noteOf(id, isFirst, isLast)) || emptyBytes
     target.set(note, writer.offset)
     if (isRequest) this.withdraw(id)
     else if ((message.flags & messageFlags.response) !== 0) this.unannounced?.delete(id)

@@ -93,7 +93,7 @@ export class SendWindow {
     return this.#parts.dataBytes() - this.confirmed.dataBytes
   }
 
-  /** A peer before 0.3.0 ignores pings while its own transport is full, so a marker may need repeating. */
+  /** A peer answers only a few pings while its own transport is full, so a marker may need repeating. */
   get needsMarker(): boolean {
     const { roundTrips, receivedBytes } = this.#parts
     const last = this.#markers.at(-1)

@@ -11,8 +11,6 @@ import { noDeadline, partsCreditFirst, requestTimeoutMs, sendHighWaterBytes } fr
 
 export interface ServedParts {
   readonly clock: Clock
-  /** Whether the peer tells its deadlines. The requests of other peers have none. */
-  readonly isAgreed: boolean
   readonly sender: { readonly queuedBytes: number }
 }
 
@@ -144,7 +142,7 @@ export class ServedRequests {
     const announced = this.#announced
     this.#announced = undefined
     if (announced?.id === id) return announced
-    return new ServedRequest(this, id, this.parts.isAgreed ? nowMs + requestTimeoutMs : Infinity)
+    return new ServedRequest(this, id, nowMs + requestTimeoutMs)
   }
 
   /** Called instead if more frames of it will follow. */

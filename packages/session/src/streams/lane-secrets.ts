@@ -16,7 +16,6 @@ const blockStreams = 32
 /** Each skipped stream, and the rest of each block, may need one. */
 const nodesMax = streamGapsMax + 2 * blockStreams
 const rootLabel = utf8Encode('myelin lanes')
-const laneLabel = utf8Encode('myelin lane')
 const chainLabel = utf8Encode('myelin lane chain')
 const splitLabel = utf8Encode('myelin lane split')
 
@@ -49,21 +48,6 @@ export function laneSecrets(secret: Uint8Array): LaneSecrets {
     [Symbol.dispose]() {
       for (const chain of chains) chain[Symbol.dispose]()
     },
-  }
-}
-
-/**
- * For peers that derive each lane from the root, which has to be kept as long as the session lives.
- */
-export function rootedLaneSecrets(secret: Uint8Array): LaneSecrets {
-  const root = keepSecret(hkdfExpand('sha256', secret, rootLabel, secretBytes))
-  return {
-    take(streamId) {
-      const id = new Uint8Array(4)
-      new DataView(id.buffer).setUint32(0, streamId)
-      return hkdfExpand('sha256', root, concatBytes(laneLabel, id), secretBytes)
-    },
-    [Symbol.dispose]: () => wipe(root),
   }
 }
 

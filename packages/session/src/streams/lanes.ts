@@ -11,7 +11,7 @@ import { RecordOpener, RecordSealer, type RecordSuite } from '../records/record-
 import { RecordWriter, type RecordWriterOptions } from '../records/record-writer.ts'
 import type { TrafficSecrets } from '../records/traffic-secrets.ts'
 import { Lane, type LaneCounts, type LaneHost, type LaneKeys, type LaneOwner } from './lane.ts'
-import { type LaneSecrets, laneSecrets, rootedLaneSecrets } from './lane-secrets.ts'
+import { type LaneSecrets, laneSecrets } from './lane-secrets.ts'
 
 const noCounts: LaneCounts = {
   bytesSent: 0,
@@ -38,8 +38,6 @@ export interface LanesOptions {
   readonly suite: RecordSuite
   /** The secrets of the session, which still belong to the caller. */
   readonly secrets: Pick<TrafficSecrets, 'send' | 'receive'>
-  /** Whether the peer derives each lane from a root that lives as long as the session. */
-  readonly isRooted?: boolean
   readonly writing: Pick<RecordWriterOptions, 'clock' | 'rekey' | 'recordBytes'> & {
     readonly buffers: RecordBuffers
   }
@@ -58,11 +56,10 @@ export class Lanes {
   #isOver = false
 
   constructor(options: LanesOptions) {
-    const { transport, secrets, session, isRooted = false } = options
+    const { transport, secrets, session } = options
     this.#options = options
-    const secretsFrom = isRooted ? rootedLaneSecrets : laneSecrets
-    this.#sendRoot = secretsFrom(secrets.send)
-    this.#receiveRoot = secretsFrom(secrets.receive)
+    this.#sendRoot = laneSecrets(secrets.send)
+    this.#receiveRoot = laneSecrets(secrets.receive)
     this.#host = {
       session,
       claim: (lane, id) => this.#claim(lane, id),

@@ -31,7 +31,7 @@ export interface AbsenceFacts extends KnownMachine {
 
 export const notAnswering = { state: 'Not answering', tone: 'warning' } as const
 
-const refusalCode = /^SESSION_(?:NOT_TRUSTED|BUSY|TOKEN|CERTIFICATE|POST_QUANTUM|HYBRID)/
+const refusalCode = /^SESSION_(?:NOT_TRUSTED|BUSY|TOKEN|CERTIFICATE|POST_QUANTUM|HYBRID|VERSION)/
 
 /** What this agent decides comes first, because no other reason ends before that changes. */
 export function absenceOf(facts: AbsenceFacts): MachineState {
