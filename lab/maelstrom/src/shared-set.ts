@@ -47,7 +47,6 @@ export class SharedSet implements Disposable {
       clock,
       gossip: this.#gossip,
       signer: this.#keys,
-      mayBatch: () => true,
     })
     this.#gossip.start()
     this.#compareLater()

@@ -132,24 +132,9 @@ test('a message of a batch counts less than one with a signature of its own', {
   assert.ok(alone.includes('author_rate'))
 })
 
-test('members that do not know batches are neither sent nor offered them', async () => {
-  const readsBatches = (peer: AgentId) => peer !== cem.agent
-  const { gossip, sentOf, say } = scene({ readsBatches, options: { meshLow: 1, meshN: 2 } })
-  const graft = encodeGossip({ kind: 'graft', tag: newsTag })
-  for (const { agent } of peers) gossip.receive(agent, graft)
-  for (const frame of framesOf(5)) say(ben, frame)
-  const toldOf = (kind: GossipMessage['kind']) => new Set(sentOf(kind).map(({ to }) => to))
-  assert.ok(toldOf('batched').size > 0 && !toldOf('batched').has(cem.agent))
-  const outside = scene({ readsBatches: () => false })
-  for (const frame of framesOf(5)) outside.say(ben, frame)
-  await clock.advance(1_000)
-  assert.equal(outside.sentOf('have').length, 0)
-})
-
 test('what is published alone goes at once, and what follows closely is signed together', async () => {
-  let mayBatch = true
   const { gossip, sentOf } = scene()
-  const parts: PublisherParts = { clock, gossip, signer: ann, mayBatch: () => mayBatch }
+  const parts: PublisherParts = { clock, gossip, signer: ann }
   const publisher = new Publisher(parts)
   const publish = (count: number) => {
     for (const message of messagesOf(count)) assert.ok(publisher.publish(message) >= 4)
@@ -172,11 +157,9 @@ test('what is published alone goes at once, and what follows closely is signed t
   publish(65)
   assert.deepEqual(arrived(), [11 + 65, 10 + 64])
   await clock.advance(10)
-  mayBatch = false
-  publish(5)
-  assert.deepEqual(arrived(), [11 + 70, 10 + 64])
-  mayBatch = true
+  publish(1)
+  assert.deepEqual(arrived(), [11 + 66, 10 + 64])
   publish(3)
   publisher[Symbol.dispose]()
-  assert.deepEqual(arrived(), [11 + 73, 10 + 67])
+  assert.deepEqual(arrived(), [11 + 69, 10 + 67])
 })

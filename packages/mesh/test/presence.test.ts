@@ -22,8 +22,7 @@ test('a presence survives the wire, with a place or without', () => {
     { latitude: -90, longitude: -180 },
     { latitude: 90, longitude: 180 },
   ]
-  const marked = [{ isLeaving: true }, { readsBatches: true }]
-  for (const further of [{}, ...marked, ...places.map((position) => ({ position }))]) {
+  for (const further of [{}, { isLeaving: true }, ...places.map((position) => ({ position }))]) {
     const body = { ...plain, ...further }
     const sealed = sealPresence(body, keys.sign(presenceSigningBytes(body)))
     const opened = openPresence(sealed.encoded, verifyEd25519)

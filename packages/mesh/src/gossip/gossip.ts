@@ -194,7 +194,7 @@ export class Gossip {
       const isDeaf = this.#scores.of(from, nowMs) < thresholds.gossip
       const found = isDeaf ? [] : message.ids.map((id) => this.#history.give(id, from))
       for (const kept of found)
-        if (kept !== undefined && this.#recipients.includes(from, kept, kept.message))
+        if (kept !== undefined && this.#recipients.includes(from, kept))
           send(from, kept.message, kept)
       return
     }
@@ -255,7 +255,7 @@ export class Gossip {
   ): number {
     const nowMs = this.#nowMs()
     let sent = 0
-    for (const peer of this.#recipients.among(peers, content, message)) {
+    for (const peer of this.#recipients.among(peers, content)) {
       if (having.includes(peer) || !this.#mayHear(peer, nowMs)) continue
       this.#parts.send(peer, message, content)
       sent += 1
@@ -344,7 +344,7 @@ export class Gossip {
 
   #offer(tag: TopicTag, latest: readonly Kept[], peers: readonly AgentId[]): void {
     for (const peer of peers) {
-      const offered = latest.filter((kept) => this.#recipients.includes(peer, kept, kept.message))
+      const offered = latest.filter((kept) => this.#recipients.includes(peer, kept))
       const ids = offered.slice(-idsInFrameMax).map(({ id }) => id)
       if (ids.length > 0) this.#parts.send(peer, encodeGossip({ kind: 'have', tag, ids }))
     }

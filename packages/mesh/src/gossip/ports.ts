@@ -92,11 +92,6 @@ export interface GossipParts {
    * give way to peers of other networks.
    */
   networkOf?(peer: AgentId): string | undefined
-  /**
-   * Whether a peer understands messages that were signed together. By default all do. Otherwise it
-   * gets none.
-   */
-  readsBatches?(peer: AgentId): boolean
   /** Whether a peer may get a message, or be offered it. By default all may. */
   mayReceive?(peer: AgentId, content: Content): boolean
   /** Returns all reachable subscribers of a topic, to take the place of peers that may not get a message. */

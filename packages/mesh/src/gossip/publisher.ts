@@ -20,8 +20,6 @@ export interface PublisherParts {
   readonly clock: Clock
   readonly gossip: Pick<Gossip, 'publish' | 'reach'>
   readonly signer: AgentSigner
-  /** Whether all members that may pass messages on understand those that were signed together. */
-  mayBatch(): boolean
 }
 
 /** Signs and publishes messages. */
@@ -41,8 +39,8 @@ export class Publisher implements Disposable {
    * peers to which it is sent at once.
    */
   publish(message: Message): number {
-    const { clock, gossip, mayBatch } = this.#parts
-    const isAlone = clock.monotonicMs() - this.#lastMs >= batchWaitMs || !mayBatch()
+    const { clock, gossip } = this.#parts
+    const isAlone = clock.monotonicMs() - this.#lastMs >= batchWaitMs
     this.#lastMs = clock.monotonicMs()
     if (this.#waiting.length === 0 && isAlone) return this.#send([message])
     // The payload is copied, because the caller may change it.
@@ -70,9 +68,9 @@ export class Publisher implements Disposable {
 
   /** Returns the number of peers that got the last message. */
   #send(messages: readonly Message[]): number {
-    const { clock, gossip, signer, mayBatch } = this.#parts
+    const { clock, gossip, signer } = this.#parts
     const sealed: readonly (Partial<BatchedEnvelope> & Pick<BatchedEnvelope, 'envelope'>)[] =
-      messages.length > 1 && mayBatch()
+      messages.length > 1
         ? sealBatch(messages, signer)
         : messages.map((message) => ({ envelope: sealEnvelope(message, signer) }))
     let count = 0

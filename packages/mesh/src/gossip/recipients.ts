@@ -4,11 +4,9 @@
 import type { AgentId } from '@myelin/identity'
 import { someOf } from '../choice.ts'
 import { standInListsMax } from './limits.ts'
-import { isBatched } from './message.ts'
 import type { Content, GossipParts } from './ports.ts'
 
-export interface RecipientsParts
-  extends Pick<GossipParts, 'mayReceive' | 'random' | 'readsBatches' | 'reserves'> {
+export interface RecipientsParts extends Pick<GossipParts, 'mayReceive' | 'random' | 'reserves'> {
   /** How many peers get a message at once. */
   readonly meshN: number
 }
@@ -22,13 +20,13 @@ export class Recipients {
     this.#parts = parts
   }
 
-  /** Whether a peer may get this message, and can read it. */
-  includes(peer: AgentId, content: Content, message: Uint8Array): boolean {
-    return this.#reads(peer, message) && this.#parts.mayReceive?.(peer, content) !== false
+  /** Whether a peer may get this message. */
+  includes(peer: AgentId, content: Content): boolean {
+    return this.#parts.mayReceive?.(peer, content) !== false
   }
 
   /** Returns those of the peers that get the message, and others if any of them may not. */
-  among(peers: Iterable<AgentId>, content: Content, message: Uint8Array): AgentId[] {
+  among(peers: Iterable<AgentId>, content: Content): AgentId[] {
     const { mayReceive = () => true } = this.#parts
     const all = [...peers]
     const allowed = all.filter((peer) => mayReceive(peer, content))
@@ -36,16 +34,12 @@ export class Recipients {
       const others = this.#standInsFor(content).filter((peer) => !all.includes(peer))
       allowed.push(...others.filter((peer) => mayReceive(peer, content)))
     }
-    return allowed.filter((peer) => this.#reads(peer, message))
+    return allowed
   }
 
   /** Call this after each heartbeat. */
   refresh(): void {
     this.#standIns.clear()
-  }
-
-  #reads(peer: AgentId, message: Uint8Array): boolean {
-    return !isBatched(message) || this.#parts.readsBatches?.(peer) !== false
   }
 
   #standInsFor(content: Content): readonly AgentId[] {

@@ -115,5 +115,5 @@ export function memberOf(
   const { presence, state, sinceMs, roundTripMs } = entry
   const { agent, name, addresses, topics, position, recordSequence, incarnation } = presence
   const said = { agent, name, addresses, topics, position, recordSequence, incarnation }
-  return { ...said, readsBatches: presence.readsBatches === true, state, sinceMs, roundTripMs }
+  return { ...said, state, sinceMs, roundTripMs }
 }

@@ -16,8 +16,6 @@ export interface Member {
   readonly addresses: readonly string[]
   /** The tags of the topics to which it subscribes. */
   readonly topics: readonly string[]
-  /** Whether it understands published messages that were signed together. */
-  readonly readsBatches: boolean
   /** Its position, as it has announced it. */
   readonly position: Position | undefined
   /** The sequence number of its newest peer record. */

@@ -40,7 +40,10 @@ const fieldsOffset = 41
 const unitsOfDegree = 1e7
 const domain = utf8Encode('myelin presence 1')
 
-/** SHA-256 of "myelin mesh reads batches", the first 8 bytes. */
+/**
+ * SHA-256 of "myelin mesh reads batches", the first 8 bytes. Agents of 0.4.0 send no messages that
+ * were signed together to a member without this tag.
+ */
 const readsBatchesTag = 'e80768175d034e5c'
 
 /** The information about an agent, which its program provides. */
@@ -52,8 +55,6 @@ export interface PresenceFields {
   readonly recordSequence: number
   /** The tags of the topics to which it subscribes, with 16 hexadecimal digits each. */
   readonly topics: readonly string[]
-  /** Whether it understands published messages that were signed together. */
-  readonly readsBatches?: boolean
   /** Its position, as it has announced it. */
   readonly position?: Position | undefined
   /** Proves that it belongs to the mesh, if the mesh has a key. */
@@ -117,8 +118,7 @@ function encodeBody(body: PresenceBody): Uint8Array {
     .map(utf8Encode)
     .filter(({ length }) => length <= limits.presenceAddressBytesMax)
     .slice(0, limits.presenceAddressesMax)
-  const marks = body.readsBatches === true ? [readsBatchesTag] : []
-  const topics = [...body.topics, ...marks].slice(0, limits.presenceTopicsMax)
+  const topics = [...body.topics, readsBatchesTag].slice(0, limits.presenceTopicsMax)
   const writer = new ByteWriter(256, limits.presenceBytesMax)
   writer.u8(version).put(publicKeyOf(body.agent)).u53(body.incarnation)
   const { position } = body
@@ -153,10 +153,8 @@ function decodeBody(reader: ByteReader): Omit<Presence, 'encoded' | 'agent'> | u
   if (!isSound || name === undefined || addresses === undefined || tags === undefined)
     return undefined
   const topics = tags.filter((tag) => tag !== readsBatchesTag)
-  const readsBatches = topics.length < tags.length
   const isLeaving = (flags & 1) !== 0
   const further = {
-    ...(readsBatches && { readsBatches }),
     ...(position && { position }),
     ...(pass.length > 0 && { pass }),
   }

@@ -323,7 +323,7 @@ export class AgentMesh implements AsyncDisposable {
     const { agent: id, addresses } = member
     if (kind === 'joined' || kind === 'updated') {
       this.#parts.agent.fabric.learn({ agent: id, addresses, heardFrom: id })
-      this.#gossip.met(member)
+      this.#gossip.met(id)
     } else if (kind !== 'suspected') {
       this.#gossip.gone(id)
       this.#anycast.gone(id, kind === 'failed')
@@ -337,7 +337,6 @@ export class AgentMesh implements AsyncDisposable {
     const position = ownPosition(this.#parts.configuration)
     // Routes and mixes need a full list, and a bounded view would publish the offer as a topic.
     const topics = [...this.#gossip.topics, ...(this.isBounded ? [] : [encodeOffer(this.offer)])]
-    const said = { name, addresses: callable, recordSequence: sequence, topics, position }
-    return { ...said, readsBatches: true }
+    return { name, addresses: callable, recordSequence: sequence, topics, position }
   }
 }

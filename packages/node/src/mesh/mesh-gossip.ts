@@ -28,7 +28,6 @@ import {
   Gossip,
   type GossipFault,
   type GossipOptions,
-  type Member,
   type Membership,
   Publisher,
   presenceTopicsMax,
@@ -93,8 +92,6 @@ export class MeshGossip implements Disposable {
   readonly #gossip: Gossip
   /** Undefined if a provider holds the key. The provider then signs each message, and may fail. */
   readonly #publisher: Publisher | undefined
-  /** Members that do not support messages that were signed together. */
-  readonly #plainReaders = new Set<AgentId>()
   readonly #handling: Disposable
   readonly #everybody: Disposable | undefined
   readonly #gates: AuthorGates
@@ -143,10 +140,8 @@ export class MeshGossip implements Disposable {
       },
     })
     this.#gossip = gossip
-    if (home.keys instanceof AgentKeys) {
-      const mayBatch = () => this.#plainReaders.size === 0
-      this.#publisher = new Publisher({ clock, gossip, signer: home.keys, mayBatch })
-    }
+    if (home.keys instanceof AgentKeys)
+      this.#publisher = new Publisher({ clock, gossip, signer: home.keys })
     this.#handling = agent.fabric.handle(typeName, ({ payload, from }: Received<Uint8Array>) => {
       const position = decodePositionMessage(payload)
       if (position !== undefined) return this.#takePosition(from, position)
@@ -176,9 +171,7 @@ export class MeshGossip implements Disposable {
   }
 
   /** Called when a member is available, or has announced something new. */
-  met({ agent, readsBatches }: Pick<Member, 'agent' | 'readsBatches'>): void {
-    if (readsBatches) this.#plainReaders.delete(agent)
-    else this.#plainReaders.add(agent)
+  met(agent: AgentId): void {
     this.#gaps.returned(agent)
     this.#gossip.wake()
   }
@@ -190,7 +183,6 @@ export class MeshGossip implements Disposable {
 
   /** Called when a member has failed or left. */
   gone(agent: AgentId): void {
-    this.#plainReaders.delete(agent)
     this.#gossip.gone(agent)
   }
 

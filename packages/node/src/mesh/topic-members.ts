@@ -17,7 +17,7 @@ import { isLiving } from '@myelin/mesh/basics'
 import type { BoundedView } from './bounded/bounded-view.ts'
 
 export interface TopicMembers {
-  readonly peers: GossipPeers & Pick<GossipParts, 'admits' | 'readsBatches'>
+  readonly peers: GossipPeers & Pick<GossipParts, 'admits'>
   /** The known living subscribers of a topic that this agent may call. */
   reachable(tag: TopicTag): Member[]
   subscribes(agent: AgentId, tag: TopicTag): boolean
@@ -47,7 +47,6 @@ export function fullTopicMembers(
         tag === everybodyTag ? membership.neighbours() : nearest(tag).map(idOf),
       reserves: (tag) => reachable(tag).map(idOf),
       admits: (author) => membership.member(author) !== undefined,
-      readsBatches: (peer) => membership.member(peer)?.readsBatches === true,
     },
     reachable,
     subscribes: (agent, tag) => membership.member(agent)?.topics.includes(tag) === true,

@@ -76,7 +76,7 @@ test('a broadcast in the first moment of a mesh reaches everybody', {
 test('what an agent says in quick succession reaches everybody, each once', {
   tags: ['slow'],
 }, async () => {
-  const { agents, ann, done, settle } = await scene(5)
+  const { ann, done, settle } = await scene(5)
   const words = Array.from({ length: 100 }, (_, i) => `word ${i}`)
   const say = async () => {
     for (const word of words) await ann.mesh?.broadcast('data', bytes(word))
@@ -85,7 +85,6 @@ test('what an agent says in quick succession reaches everybody, each once', {
   const others = names.filter((name) => name !== 'ann')
   const expected = others.flatMap((name) => words.map((word) => `${name} hears ${word} of ann`))
   assert.deepEqual(await settle(), expected.sort())
-  assert.ok(agents.slice(1).every((agent) => agent.mesh?.members().every((it) => it.readsBatches)))
 })
 
 test('multicast reaches those that are named, and says whom it did not reach', {
