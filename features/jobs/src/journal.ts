@@ -84,7 +84,6 @@ export interface JournalView {
   readonly nowMs: number
 }
 
-/** An earlier keeper does not know these calls, and they then reject with `JOB_PROTOCOL`. */
 export interface StepServices {
   /** With `after`, it first waits for news from that index on (`isNews`). It may also return without. */
   news(after: number | undefined, signal?: AbortSignal): Promise<JournalView>

@@ -43,8 +43,6 @@ export function linkOf(give: (assignment: Assignment) => void = () => {}): Worke
     queue: 'work',
     concurrency: 1,
     number: 0,
-    canIsolate: true,
-    canReplay: true,
     version: 1,
     mayWork: () => true,
     give: (assignment) => void give(assignment),

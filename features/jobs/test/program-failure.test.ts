@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { failureText, stackSeparator } from '../src/feature/program-failure.ts'
+import { failureText } from '../src/feature/program-failure.ts'
 import { ProgramRun } from '../src/feature/program-run.ts'
 import type { RunningJob } from '../src/handler.ts'
 
 test('a failure has the stack of its program, and never that of the agent', async () => {
   for (const isFinal of [false, true])
-    for (const [job, stack] of [
-      [{ stackSeparator }, 'line 7'],
-      [{}, undefined],
+    for (const [error, stack] of [
+      [failureText('no key', 'line 7'), 'line 7'],
+      ['no key', undefined],
     ] as const) {
       const run = new ProgramRun({} as RunningJob, { replay: assert.fail }, assert.fail)
-      void run.finish({ run: 1, error: failureText(job, 'no key', 'line 7'), isFinal }, undefined)
+      void run.finish({ run: 1, error, isFinal }, undefined)
       await assert.rejects(run.handle().next(), { message: 'no key', stack })
     }
 })

@@ -18,6 +18,7 @@ import {
   beat,
   type Call,
   keeperNotices,
+  shortSubmitCalls,
   submitterCalls,
   workerCalls,
 } from '../../../features/jobs/src/rpc/calls.ts'
@@ -51,7 +52,7 @@ export async function lieAsSubmitter(scene: Scene, { agent }: Liar, known: Known
   const deletion = () =>
     [{ id: id(), state: random.pick(jobStates) }].filter((job) => job.id !== known.spared)
   const submit = () =>
-    talk.say(random.pick([submitterCalls.submit, submitterCalls.submitExtended]), {
+    talk.say(random.pick([submitterCalls.submit, ...Object.values(shortSubmitCalls)]), {
       orderingKey: random.pick([undefined, 'a']),
       schedule: random.chance(0.2) ? { cron: '30 2 * * 1', timeZone: 'Asia/Tokyo' } : undefined,
       id: random.chance(0.9) ? own : id(),

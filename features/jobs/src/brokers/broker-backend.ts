@@ -246,7 +246,7 @@ export class BrokerBackend implements ManagedBackend, QueueOperations {
       if (entry.state === 'running' && !canReplay(record.registration ?? ''))
         throw jobError(
           'JOB_CONFLICT',
-          `the worker of the job ${id} knows no messages; upgrade it to 0.3.0`,
+          `the worker of the job ${id} knows no messages; upgrade it to 0.4.0 or later`,
         )
       states.journals.send(entry, message, { pass: this.#parts.pass() })
     })

@@ -41,7 +41,7 @@ export class BrokerRates {
     if (limit !== undefined && old !== undefined)
       throw jobError(
         'JOB_CONFLICT',
-        `the worker ${old.agent} knows no rate limits; upgrade it to 0.3.0`,
+        `the worker ${old.agent} knows no rate limits; upgrade it to 0.4.0 or later`,
       )
     await this.#windows.change(queue, (known) => limit && { limit, slices: known?.slices ?? [] })
     // Another agent may set or remove the limit between these writes, so the last one checks.

@@ -47,7 +47,10 @@ export function isActive({ flags }: RegistryView, name: string): boolean {
   return !flags.has(workerFlag(name, 'draining')) && !flags.has(workerFlag(name, 'cooling'))
 }
 
-/** Ends the registration of a worker that takes jobs with a journal. */
+/**
+ * Ends the registration of a worker that takes jobs with a journal. A broker cannot refuse the workers
+ * of 0.2.0, which lack it, so they are kept away from what they would lose.
+ */
 const replayMark = 'j'
 
 export function canReplay(registration: string): boolean {

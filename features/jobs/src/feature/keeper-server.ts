@@ -12,7 +12,7 @@ import { keeperWasAway, type Loss, type Registration, workerLost } from '../keep
 import { awayIfFailed, type LocalBackend } from '../keeper/local-backend.ts'
 import { allQueueOperations } from '../keeper/queue-operations.ts'
 import { briefInputBytesMax, stepNameBytesMax, workersPerPeerMax } from '../limits.ts'
-import { beat, keeperNotices, submitterCalls, workerCalls } from '../rpc/calls.ts'
+import { beat, keeperNotices, shortSubmitCalls, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import { PageChains } from '../rpc/page-chains.ts'
 import type { Greeting } from '../rpc/records.ts'
@@ -73,13 +73,9 @@ export class KeeperServer {
       if (keeper === undefined) throw unknownJob(id)
       return keeper
     }
-    for (const call of [
-      submitterCalls.submit,
-      submitterCalls.submitExtended,
-      submitterCalls.submitLabelled,
-    ])
+    for (const call of [submitterCalls.submit, shortSubmitCalls.plain, shortSubmitCalls.extended])
       rpc.serve(call, async (order) => void (await backend.open().submit(caller, order)))
-    rpc.serve(submitterCalls.submitCounted, async (order) => {
+    rpc.serve(shortSubmitCalls.counted, async (order) => {
       await backend.open().submit(caller, { ...order, isAttemptsSet: true })
     })
     rpc.serve(submitterCalls.submitKeyed, (order) =>
@@ -219,8 +215,6 @@ export class KeeperServer {
       concurrency,
       number,
       version,
-      canIsolate: rpc.version >= 2,
-      canReplay: rpc.version >= 3,
       transit: () => transitOf(this.#parts.host, agent, rpc),
       mayWork: () => {
         if (!this.#may(agent, workType, queue)) rpc.close(notWorker(agent, queue))

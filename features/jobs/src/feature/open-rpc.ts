@@ -31,5 +31,5 @@ export function explained(error: unknown, keeper: AgentId, wanted: Right): unkno
   const refusal = failureOfNumber(remoteCode)
   if (forbidding.test(refusal)) return missingRight(wanted)
   if (refusal !== 'FABRIC_NO_HANDLER') return error
-  return jobError('JOB_PROTOCOL', `${keeper} cannot keep jobs; it needs Myelin 0.2 on Node.js`)
+  return jobError('JOB_PROTOCOL', `${keeper} cannot keep jobs; it needs Myelin on Node.js`)
 }

@@ -76,16 +76,7 @@ export class PeerBackend implements ManagedBackend {
   }
 
   #submitAs(order: JobOrder): Promise<void> {
-    if (order.labels !== undefined) return this.#call(calls.submitLabelled, order, order)
-    const call =
-      (order.orderingKey ?? order.schedule) === undefined ? calls.submit : calls.submitExtended
-    const submit = (form: typeof call): Promise<void> =>
-      this.#call(form, order, { queue: order.queue })
-    return order.isAttemptsSet
-      ? submit(calls.submitCounted).catch((error: unknown) =>
-          isUnknownCall(error) ? submit(call) : Promise.reject(error),
-        )
-      : submit(call)
+    return this.#call(calls.submit, order, order)
   }
 
   /** A reader waits without limit for a keeper that is away, but not for one that has shut it out. */

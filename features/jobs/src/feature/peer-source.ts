@@ -10,7 +10,7 @@ import { callMsDefault, firstVersion, pipelinedBatchesMax } from '../limits.ts'
 import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import type { Hold, LeaseTerms } from '../rpc/records.ts'
-import { isUnknownCall, type RpcStream } from '../rpc/rpc-stream.ts'
+import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, workType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
@@ -35,8 +35,6 @@ export class PeerSource implements JobSource {
   readonly #announcing = Promise.withResolvers<void>()
   #rpc: RpcStream | undefined
   #isServing = false
-  /** Whether the keeper on this stream takes pipelined reports. Undefined until it is asked. */
-  #canPipeline: boolean | undefined
   #wasKeeper: boolean
   #pipelined = 0
   #wanted = 0
@@ -67,10 +65,7 @@ export class PeerSource implements JobSource {
         stepTerms: () => this.#call(workerCalls.stepTerms, hold),
         takeStart: (limit) => this.#call(workerCalls.takeStart, { ...hold, limit }),
       }),
-      standingOf: (_, sender) =>
-        this.#call(workerCalls.standing, sender).catch((error: unknown) =>
-          isUnknownCall(error) ? 'unknown' : Promise.reject(error),
-        ),
+      standingOf: (_, sender) => this.#call(workerCalls.standing, sender),
       mayTrace: () => parts.host.fabric.mayTrace(parts.keeper),
       wake: (hold) => this.#call(workerCalls.wake, hold),
       skipTree: (id) => this.#call(workerCalls.skipTree, id),
@@ -178,10 +173,6 @@ export class PeerSource implements JobSource {
         what: 'the answer of the keeper',
       }
       const terms = await withDeadline(rpc.call(workerCalls.serve, greeting), limit)
-      if (terms !== undefined && version > firstVersion && rpc.version < 4) {
-        this.#wasKeeper = true
-        throw jobError('JOB_PROTOCOL', 'the keeper knows no versions of workflows; upgrade it')
-      }
       this.trouble = undefined
       this.#announcing.resolve()
       if (terms === undefined) return this.#holds.loseAll(lostLease)
@@ -194,7 +185,6 @@ export class PeerSource implements JobSource {
   #listen(rpc: RpcStream): void {
     const { consumer } = this.#parts
     this.#rpc = rpc
-    this.#canPipeline = undefined
     this.#received = 0
     this.#limit = 0
     rpc.serve(keeperNotices.give, (assignment) => {
@@ -253,22 +243,15 @@ export class PeerSource implements JobSource {
     const { host, keeper } = this.#parts
     const isFull = this.#pipelined >= pipelinedBatchesMax || this.#rpc?.isBusy
     if (!this.#isServing || isFull || outageMsOf(host, keeper) === 0) return undefined
-    const send = (next?: Hold & { report: Report }): Promise<boolean> =>
-      this.#call(workerCalls.reportNext, next).then(
+    this.#pipelined += 1
+    return this.#call(workerCalls.reportNext, { id, fence, report })
+      .then(
         () => true,
         () => false,
       )
-    if (this.#canPipeline === undefined) {
-      this.#canPipeline = false
-      void send().then((isKnown) => {
-        this.#canPipeline = isKnown
+      .finally(() => {
+        this.#pipelined -= 1
       })
-    }
-    if (!this.#canPipeline) return undefined
-    this.#pipelined += 1
-    return send({ id, fence, report }).finally(() => {
-      this.#pipelined -= 1
-    })
   }
 
   /** A peer that the worker has not named learns of it only if it may be told what is not addressed to it. */

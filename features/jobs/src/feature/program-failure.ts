@@ -3,8 +3,8 @@
 import { Refusal } from '@myelin/fabric'
 
 /**
- * In the `error` of `job-finish`, the program's own stack trace may follow this. Each job names it, so
- * that a program sends none to an older agent, which would take it for a part of the reason.
+ * In the `error` of `job-finish`, the program's own stack trace may follow this. Each job names it
+ * to the program.
  */
 export const stackSeparator = '\u0000stack\u0000'
 
@@ -15,7 +15,7 @@ export function programFailure(text: string, isFinal: boolean): Error {
   return Object.assign(error, { stack: stack || undefined })
 }
 
-/** The `error` of `job-finish` for a job as the agent has given it. */
-export function failureText(job: object, reason: string, stack = ''): string {
-  return 'stackSeparator' in job ? `${reason}${job.stackSeparator}${stack}` : reason
+/** The `error` of `job-finish`. */
+export function failureText(reason: string, stack = ''): string {
+  return `${reason}${stackSeparator}${stack}`
 }

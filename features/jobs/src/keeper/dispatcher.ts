@@ -25,10 +25,6 @@ export interface WorkerLink {
   readonly number: number
   /** That of its workflow. */
   readonly version: number
-  /** False for a worker with version 1 of the protocol. */
-  readonly canIsolate: boolean
-  /** False before version 3. Such a worker gets no job with a journal. */
-  readonly canReplay: boolean
   transit?(): Transit
   /** Asked before it gets jobs. */
   mayWork(): boolean
@@ -161,7 +157,7 @@ export class Dispatcher {
 
   #canRun({ link }: RegisteredWorker, lane: number): boolean {
     const band = bandOf(lane)
-    return (band === 0 || link.canReplay) && link.version === (band > 1 ? band - 1 : this.#highest)
+    return link.version === (band > 1 ? band - 1 : this.#highest)
   }
 
   /** Returns whether any worker cools down. */

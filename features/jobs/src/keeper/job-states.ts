@@ -131,9 +131,8 @@ export class JobStates<Rows extends StateRows = JobRows> {
     this.#changed(entry, undefined)
   }
 
-  /** A worker with version 1 of the protocol cannot isolate a job. */
-  begin(entry: JobEntry, worker: AgentId, { canIsolate = true } = {}): Assignment {
-    const isolation = canIsolate ? isolationOf(entry) : undefined
+  begin(entry: JobEntry, worker: AgentId): Assignment {
+    const isolation = isolationOf(entry)
     amend(entry, { lease: isolation && 'unconfirmed' })
     const { values } = this.rows
     const { id, seq, submitter, timeLimitMs, trace, parts, checkpointAt: index } = entry

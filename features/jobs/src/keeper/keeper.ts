@@ -108,7 +108,7 @@ export class Keeper {
     return this.#store.usedBytes
   }
 
-  /** Resolves with the id of the job. A caller of an earlier version `takesId` of none but its order. */
+  /** Resolves with the id of the job. A caller of 0.4.0 `takesId` of none but its order. */
   async submit(caller: Caller, given: JobOrder, { takesId = false } = {}): Promise<string> {
     const { agent, reach } = caller
     const { queue, idempotencyKey: key } = given

@@ -187,8 +187,6 @@ class LocalSource implements JobSource {
       concurrency,
       number,
       version,
-      canIsolate: true,
-      canReplay: true,
       mayWork: () => true,
       give: (assignment) => {
         this.#received += 1

@@ -6,7 +6,7 @@ import type { JobFilter, JobStatus, QueueBackend } from '../backend.ts'
 import { hasNames } from '../job-names.ts'
 import * as limits from '../limits.ts'
 import type { ListOptions } from '../options.ts'
-import { type Call, call, versioned } from '../rpc/calls.ts'
+import { type Call, call } from '../rpc/calls.ts'
 import { flag, listOf, nothing, optional, record } from '../rpc/fields.ts'
 import { forms, rateLimitField } from '../rpc/records.ts'
 import type { Caller } from './caller.ts'
@@ -35,18 +35,18 @@ const listBytes = ({ limit }: JobFilter): number => limit * (300 + 4 * limits.re
 export const queueOperations = {
   /** Lists jobs, the newest first. */
   list: operation({
-    call: versioned((version) => call(6, filter, listOf(status(version), limits.listedMax))),
+    call: call(198, filter, listOf(status, limits.listedMax)),
     run: (access, caller, params) => access.openIfUsed()?.list(caller, params) ?? [],
     answerBytes: listBytes,
   }),
-  /** The same with more conditions, which an earlier keeper would not know. */
+  /** The same with more conditions. */
   search: operation({
-    call: call(40, forms.search, listOf(status(4), limits.listedMax)),
+    call: call(40, forms.search, listOf(status, limits.listedMax)),
     run: (access, caller, params) => access.openIfUsed()?.search(caller, params) ?? [],
     answerBytes: listBytes,
   }),
   queues: operation({
-    call: versioned((version) => call(7, nothing, listOf(queueStatus(version), 100_000))),
+    call: call(199, nothing, listOf(queueStatus, 100_000)),
     run: (access, caller) => access.openIfUsed()?.queues(caller) ?? [],
   }),
   setPaused: operation({

@@ -4,7 +4,7 @@
 
 import { RecentMap } from '@myelin/base'
 import type { Page, PageQuery, PageReader, Position, QueueBackend } from '../backend.ts'
-import { hasCode, jobError } from '../errors.ts'
+import { jobError } from '../errors.ts'
 import { isFullBatch } from '../job-rules.ts'
 import { pageChainsMax, pipelinedBatchesMax } from '../limits.ts'
 import type { ChainedQuery } from './records.ts'
@@ -32,9 +32,7 @@ export class ReadAhead implements PageReader {
   }
 
   async read(query: PageQuery, signal: AbortSignal | undefined): Promise<Page> {
-    const fetched = await this.#chain?.pages.shift()?.catch((error: unknown) => {
-      // An earlier version does not know the call.
-      if (hasCode(error, 'JOB_PROTOCOL')) this.#mayChain = false
+    const fetched = await this.#chain?.pages.shift()?.catch(() => {
       this.#endChain()
       return undefined
     })

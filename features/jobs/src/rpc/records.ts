@@ -1,4 +1,4 @@
-// The forms of what calls carry, in each version of the protocol. Some of them are also stored.
+// The forms of what calls carry. Some of them are also stored.
 
 import type { AgentId } from '@myelin/identity'
 import {
@@ -10,7 +10,6 @@ import {
   type JobOrder,
   type JobStatus,
   jobStates,
-  type Outcome,
   outcomes,
   type Page,
   type PageQuery,
@@ -184,81 +183,61 @@ const journalView = record<JournalView>(view)
 const entries = listOf(record<JournalEntry>({ ...newEntry, atMs: count }), limits.pageEntriesMax)
 const message = { id, name: nameField, data: bytes(limits.messageBytesMax + 2 * proofBytesMax) }
 
-export type Version = 1 | 2 | 3 | 4
-export const latestVersion: Version = 4
+const status = record<JobStatus>({
+  id,
+  queue,
+  state: oneOf(jobStates),
+  submitter: agent,
+  worker: optional(agent),
+  workers: count,
+  priority,
+  attempt: count,
+  attempts: count,
+  parts: count,
+  error: optional(reason),
+  createdMs: whole(0, 8.64e15),
+  startedMs: time,
+  dueMs: time,
+  endedMs: time,
+  expiresMs: time,
+  trace,
+  failures: count,
+  losses: count,
+  handovers: count,
+  isPaused: flag,
+  stack: stackField,
+  steps: count,
+  sleep: expectedField,
+  isBlocked: flag,
+  schedule: scheduleField,
+  parent: optional(id),
+  idempotencyKey: key,
+  labels: labels,
+  version: optional(versionField),
+})
 
-/** A field that version 2 has added, and what it is in version 1. */
-const added = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
-  version === 1 ? absent(before) : field
-
-/** The same for version 3, which has steps. */
-const addedIn3 = <Value>(version: Version, field: Field<Value>, before: Value): Field<Value> =>
-  version < 3 ? absent(before) : field
-
-/** The same for version 4, which has labels and the versions of workflows. */
-export const addedIn4 = <Value>(
-  version: Version,
-  field: Field<Value>,
-  before: Value,
-): Field<Value> => (version < 4 ? absent(before) : field)
-
-const status = (version: Version) =>
-  record<JobStatus>({
-    id,
-    queue,
-    state: oneOf(jobStates),
-    submitter: agent,
-    worker: optional(agent),
-    workers: count,
-    priority,
-    attempt: count,
-    attempts: count,
-    parts: count,
-    error: optional(reason),
-    createdMs: whole(0, 8.64e15),
-    startedMs: time,
-    dueMs: time,
-    endedMs: time,
-    expiresMs: time,
-    trace,
-    failures: added(version, count, 0),
-    losses: added(version, count, 0),
-    handovers: added(version, count, 0),
-    isPaused: added(version, flag, false),
-    stack: added(version, stackField, undefined),
-    steps: addedIn3(version, count, 0),
-    sleep: addedIn3(version, expectedField, undefined),
-    isBlocked: addedIn3(version, flag, false),
-    schedule: addedIn3(version, scheduleField, undefined),
-    parent: addedIn3(version, optional(id), undefined),
-    idempotencyKey: addedIn4(version, key, undefined),
-    labels: addedIn4(version, labels, undefined),
-    version: addedIn4(version, optional(versionField), undefined),
-  })
-
-const queueStatus = (version: Version) =>
-  record<QueueStatus>({
-    queue,
-    waiting: count,
-    delayed: count,
-    running: count,
-    done: count,
-    dead: count,
-    cancelled: count,
-    workers: listOf(
-      record<QueueStatus['workers'][number]>({
-        agent,
-        concurrency: count,
-        running: count,
-        isFailing: added(version, flag, false),
-        isDraining: added(version, flag, false),
-        version: addedIn4(version, optional(versionField), undefined),
-      }),
-      100_000,
-    ),
-    isPaused: added(version, flag, false),
-    rateLimit: addedIn3(version, optional(rateLimitField), undefined),
-  })
+const queueStatus = record<QueueStatus>({
+  queue,
+  waiting: count,
+  delayed: count,
+  running: count,
+  done: count,
+  dead: count,
+  cancelled: count,
+  workers: listOf(
+    record<QueueStatus['workers'][number]>({
+      agent,
+      concurrency: count,
+      running: count,
+      isFailing: flag,
+      isDraining: flag,
+      version: optional(versionField),
+    }),
+    100_000,
+  ),
+  isPaused: flag,
+  rateLimit: optional(rateLimitField),
+})
 
 const end = record<JobEnd>({
   state: oneOf(['done', 'dead', 'cancelled']),
@@ -269,31 +248,19 @@ const end = record<JobEnd>({
 
 const page = record<Page>({ from: position, parts: partsField, end: optional(end) })
 
-const outcome = oneOf(outcomes)
-/** Version 1 does not tell a handover from a lost worker. */
-const legacyOutcome: Field<Outcome> = {
-  write: (writer, one) => outcome.write(writer, one === 'handover' ? 'lost' : one),
-  read: outcome.read,
-}
-
-const report = (version: Version) =>
-  record<Report>({
-    serial: whole(1),
-    index: count,
-    parts: partsField,
-    checkpoint,
-    outcome: version === 1 ? legacyOutcome : outcome,
-    error: optional(reason),
-    result: optional(value),
-    proof,
-    stack: added(version, stackField, undefined),
-    entries: addedIn3(
-      version,
-      optional(listOf(record<NewEntry>(newEntry), limits.reportedEntriesMax)),
-      undefined,
-    ),
-    sleep: addedIn3(version, optional(sleep), undefined),
-  })
+const report = record<Report>({
+  serial: whole(1),
+  index: count,
+  parts: partsField,
+  checkpoint,
+  outcome: oneOf(outcomes),
+  error: optional(reason),
+  result: optional(value),
+  proof,
+  stack: stackField,
+  entries: optional(listOf(record<NewEntry>(newEntry), limits.reportedEntriesMax)),
+  sleep: optional(sleep),
+})
 
 const isolation = record<Isolation>({
   halvings: count,
@@ -301,28 +268,26 @@ const isolation = record<Isolation>({
   durationMs: whole(0, limits.isolationMs.max),
 })
 
-const leaseTerms = (version: Version) =>
-  record<LeaseTerms>({
-    leaseMs: whole(100, limits.spanMsMax),
-    isDurable: added(version, flag, true),
-  })
+const leaseTerms = record<LeaseTerms>({
+  leaseMs: whole(100, limits.spanMsMax),
+  isDurable: flag,
+})
 
-const assignment = (version: Version) =>
-  record<Assignment>({
-    id,
-    submitter: agent,
-    input: value,
-    attempt: count,
-    fence: count,
-    timeLimitMs: optional(span),
-    trace,
-    checkpoint,
-    parts: count,
-    isOnlyAttempt: added(version, flag, false),
-    isolation: added(version, optional(isolation), undefined),
-    journal: addedIn3(version, optional(journalView), undefined),
-    hasParent: addedIn4(version, optional(flag), undefined),
-  })
+const assignment = record<Assignment>({
+  id,
+  submitter: agent,
+  input: value,
+  attempt: count,
+  fence: count,
+  timeLimitMs: optional(span),
+  trace,
+  checkpoint,
+  parts: count,
+  isOnlyAttempt: flag,
+  isolation: optional(isolation),
+  journal: optional(journalView),
+  hasParent: optional(flag),
+})
 
 const filtered = {
   queue: optional(queue),
@@ -339,15 +304,14 @@ const search = record<JobSearch>({
   version: optional(versionField),
 })
 
-const greeting = (version: Version) =>
-  record<Greeting>({
-    queue,
-    concurrency: whole(1, limits.concurrencyMax),
-    number: count,
-    insists: flag,
-    holds: listOf(record<Hold>(hold), 10 * limits.concurrencyMax),
-    version: addedIn4(version, versionField, limits.firstVersion),
-  })
+const greeting = record<Greeting>({
+  queue,
+  concurrency: whole(1, limits.concurrencyMax),
+  number: count,
+  insists: flag,
+  holds: listOf(record<Hold>(hold), 10 * limits.concurrencyMax),
+  version: versionField,
+})
 
 /** What calls are made of, beside the fields that are also stored. */
 export const forms = {

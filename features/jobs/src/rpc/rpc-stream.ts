@@ -17,7 +17,7 @@ import {
 import type { Call } from './calls.ts'
 import { type Field, nothing, readField } from './fields.ts'
 import { Frames } from './frames.ts'
-import { type Fault, faultField, latestVersion, type Version } from './records.ts'
+import { type Fault, faultField } from './records.ts'
 
 const kinds = { answer: 255, fault: 254, abandon: 253 } as const
 /** Callers recognise it by its text. */
@@ -67,8 +67,6 @@ export class RpcStream {
   /** When the last bytes came, by the monotonic clock. */
   heardMs: number
   receivedBytes = 0
-  /** Falls when the peer turns out to speak an earlier version of the protocol. */
-  version: Version = latestVersion
   readonly #stream: ByteStream
   readonly #clock: Clock
   readonly #peer: string
@@ -149,12 +147,6 @@ export class RpcStream {
     ) => [Result] extends [never] ? unknown : Result | Promise<Result>,
   ): void {
     this.#served.set(call.number, { call, run } as Served)
-    const { legacy } = call
-    if (legacy === undefined) return
-    this.serve(legacy, (params, answering) => {
-      this.#fallBackTo(legacy)
-      return run(params, answering)
-    })
   }
 
   /** Begins to read. A stream that only answers reads no further while its peer does not. */
@@ -169,30 +161,6 @@ export class RpcStream {
     call: Call<Params, Result>,
     params: Params,
     signal?: AbortSignal,
-  ): Promise<Result> {
-    const form = this.#formOf(call)
-    const { legacy } = form
-    if (legacy === undefined) return this.#call(form, params, signal)
-    return this.#call(form, params, signal).catch((error: unknown) => {
-      if (!isUnknownCall(error)) throw error
-      this.#fallBackTo(legacy)
-      return this.call(legacy, params, signal)
-    })
-  }
-
-  #formOf<Params, Result>(call: Call<Params, Result>): Call<Params, Result> {
-    const { legacy, version = 1 } = call
-    return legacy !== undefined && version > this.version ? this.#formOf(legacy) : call
-  }
-
-  #fallBackTo({ version = 1 }: { readonly version?: Version }): void {
-    if (version < this.version) this.version = version
-  }
-
-  #call<Params, Result>(
-    call: Call<Params, Result>,
-    params: Params,
-    signal: AbortSignal | undefined,
   ): Promise<Result> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     if (signal?.aborted) return Promise.reject(signal.reason)
@@ -216,8 +184,7 @@ export class RpcStream {
   }
 
   tell<Params>(notice: Call<Params>, params: Params): void {
-    const form = this.#formOf(notice)
-    this.#write(form.number, 0, form.params, params)
+    this.#write(notice.number, 0, notice.params, params)
   }
 
   /** What was written still leaves, unless `isAbrupt`. */

@@ -15,10 +15,7 @@ export interface Rival {
 
 export function requireJournal({ host }: RunJournal): void {
   if (host.lease.journal === undefined)
-    throw jobError(
-      'JOB_INPUT',
-      'the keeper of the queue knows no steps or waits; upgrade it to 0.3.0',
-    )
+    throw jobError('JOB_INPUT', 'the keeper has given this job no journal for steps or waits')
 }
 
 /** Records that this run has made the call. */

@@ -6,7 +6,6 @@ import type { Reports } from '../attempt-reports.ts'
 import type { Lease, SenderQuery } from '../backend.ts'
 import { cancelledJob, type JobError } from '../errors.ts'
 import type { JournalView, NewEntry, Sleep, StepServices } from '../journal.ts'
-import { isUnknownCall } from '../rpc/rpc-stream.ts'
 import { blankOutcome, type CallKind, type StoredOutcome } from './entries.ts'
 import { JournalIndex } from './journal-index.ts'
 import { outcomeEntry, RunFailures } from './run-failures.ts'
@@ -155,16 +154,11 @@ export class RunJournal {
     return true
   }
 
-  /** Undefined if the keeper does not know the call. */
+  /** Undefined if the lease has no services. */
   async ask<Value>(call: (services: StepServices) => Promise<Value>): Promise<Value | undefined> {
     const { lease, reports } = this.host
     const services = lease.services?.()
-    try {
-      return services && (await reports.insist(() => call(services)))
-    } catch (error) {
-      if (isUnknownCall(error)) return undefined
-      throw error
-    }
+    return services && (await reports.insist(() => call(services)))
   }
 
   append(...entries: readonly NewEntry[]): Promise<void> {

@@ -255,10 +255,7 @@ export class StepCalls {
     if ((this.#limitedMs.get(limit) ?? 0) <= journal.knownMs) {
       const answer = await journal.ask(async (services) => [await services.takeStart(limit)])
       if (answer === undefined)
-        throw jobError(
-          'JOB_INPUT',
-          'the keeper of the queue has no rate limits for steps; upgrade it',
-        )
+        throw jobError('JOB_INPUT', 'the keeper of the queue has no rate limits for steps')
       const [waitMs] = answer
       if (waitMs === undefined && !this.#unlimited.has(limit)) {
         this.#unlimited.add(limit)

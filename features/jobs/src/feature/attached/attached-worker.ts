@@ -14,7 +14,6 @@ import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
 import type { WorkNews } from '../worker-protocol.ts'
 import { relayedAttempt } from './attached-run.ts'
-import { runJob } from './stepless-run.ts'
 
 /** The agent outlives a program that hangs, and gives its jobs to others after this time. */
 const leaseMs = 30_000
@@ -38,13 +37,8 @@ export class AttachedWorker {
     this.#terms = terms
     this.#channel = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
       if (this.#isClosing) return { ended: Promise.resolve() }
-      const work = (form: { replays: true } | { isExact: true }) =>
-        methods.follow('job-work', { ...options, queue, leaseMs, ...form }, signal)
-      // A program may be upgraded before its agent, which then refuses `replays`.
-      const news = await work({ replays: true }).catch((error: unknown) => {
-        if (Object(error).code !== 'NODE_DOOR') throw error
-        return work({ isExact: true })
-      })
+      const params = { ...options, queue, leaseMs, replays: true }
+      const news = await methods.follow('job-work', params, signal)
       return { ended: this.#serve(methods, news, signal) }
     })
     this.ready = this.#channel.ready
@@ -67,7 +61,6 @@ export class AttachedWorker {
     const [door, terms] = [this.#door, this.#terms]
     const { clock } = door
     const attempts = new Map<number, Attempt>()
-    const stepless = new Map<number, AbortController>()
     const admission = new Admission(clock)
     const kept = new KeptRuns(clock, runOptionsOf(terms.options).keepRunsMs)
     this.#kept = kept
@@ -92,15 +85,9 @@ export class AttachedWorker {
           const attempt = relayedAttempt(news, parts)
           attempts.set(news.run, attempt)
           attempt.start()
-        } else if (news.kind === 'job' && !signal.aborted) {
-          const stop = new AbortController()
-          stepless.set(news.run, stop)
-          const parts = { ...terms, methods, stop, loss, clock, logger: door.logger }
-          void runJob(news, parts).then(() => stepless.delete(news.run))
         } else if (news.kind === 'closing') attempts.get(news.run)?.withdraw()
         else if (news.kind === 'abort') {
           const reason = jobError(news.code as JobErrorCode, news.message)
-          stepless.get(news.run)?.abort(reason)
           const outcome = interruptions.find((one) => one === news.outcome)
           if (outcome === undefined) attempts.get(news.run)?.lose(reason)
           else attempts.get(news.run)?.interrupt(outcome, reason)
@@ -109,7 +96,6 @@ export class AttachedWorker {
       timer?.cancel()
       this.#tell = undefined
       kept.close()
-      for (const stop of stepless.values()) stop.abort(loss)
       for (const attempt of attempts.values()) attempt.interrupt('handover', loss)
     }
   }

@@ -103,8 +103,7 @@ export class CommandWorker {
       const ending = await runCommand(this.#terms, { job, signal: stop.signal, send, interrupted })
       if (isInterrupted) await this.#handOverIfStopping(stop.signal)
       if ('error' in ending && ending.isTemporary) await this.#retryLater(run, stop)
-      const told =
-        'error' in ending ? { error: failureText(job, ending.error, ending.stack) } : ending
+      const told = 'error' in ending ? { error: failureText(ending.error, ending.stack) } : ending
       const finishing = this.#limited(() => this.#calls.call('job-finish', { run, ...told }))
       const refused = await finishing.then(
         () => undefined,

@@ -77,7 +77,7 @@ class Follower {
   #after: string | undefined
   #said: string | undefined
   /** The job whose command this is, so that health can tell when a queue waits for itself. */
-  #parent: string | undefined
+  readonly #parent: string | undefined
 
   constructor(terms: Following) {
     this.#terms = terms
@@ -121,9 +121,7 @@ class Follower {
       return true
     } catch (error) {
       if (calls.isDaemon && isAgentGone(error)) return false
-      if (this.#parent === undefined || !refusesParent(error)) throw error
-      this.#parent = undefined
-      return await this.#follow(calls)
+      throw error
     }
   }
 
@@ -182,9 +180,4 @@ class Follower {
     if (text !== this.#said) this.#terms.output.note(printableReason(text))
     this.#said = text
   }
-}
-
-/** An agent of an earlier version does not know the parameter. */
-function refusesParent(error: unknown): boolean {
-  return /job-(?:events|result) has no parameter "parent"$/.test(String(error))
 }

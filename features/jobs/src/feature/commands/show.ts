@@ -40,7 +40,6 @@ export const jobShow = defineCommand({
       if (output.isJson || codeOf(error) !== 'JOB_FORBIDDEN') throw error
       refusal = error
     }
-    // An earlier keeper or agent does not tell it.
     const unread = (error: unknown): undefined => {
       signal.throwIfAborted()
       output.note(printableReason(`its steps cannot be read: ${describeError(error)}`))
