@@ -74,7 +74,10 @@ test('down signals no process that only the socket names', async (t) => {
   ).listen(join(cwd, '.myelin', 'control.sock'))
   t.after(() => server.close())
   const { code, stderr } = await run('down')
-  assert.deepEqual([code, /CLI_RUNNING: .* cannot be shown to be it/.test(stderr)], [1, true])
+  assert.deepEqual(
+    [code, /CLI_RUNNING: .* 0.1.0; stop it where it was started/.test(stderr)],
+    [1, true],
+  )
 })
 
 test('a service is installed and removed, and its file holds no passphrase', async (t) => {

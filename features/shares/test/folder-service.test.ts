@@ -206,7 +206,6 @@ test('no mode widens, also if the sender names none', slow, async (t) => {
   const arrived = async (change: Partial<Entry>) => {
     const entries = source.entries.map((entry) => ({ ...entry, ...change }))
     const sent = await sendFiles((await connect('bob')).link, { ...source, entries }, () => {})
-    assert.equal(sent.warning, undefined)
     return modesIn(join(folder, sent.folder))
   }
   assert.deepEqual(await arrived({}), modesIn(root))

@@ -7,15 +7,13 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { isInside } from '@myelin/base/file-rules'
 import { skipWithoutTool } from '@myelin/testkit'
-import { checks } from '@myelin/wire'
 import * as fc from 'fast-check'
 import { linkFaultOf } from '../src/files/link-rules.ts'
 import { type Entry, pathCheck, writeManifest } from '../src/files/manifest.ts'
 import { deletePartial, PartialTransfer } from '../src/files/partial-transfer.ts'
 import { sendFiles } from '../src/files/send-files.ts'
 import { listSource } from '../src/files/source-files.ts'
-import { readLine, refuse, writeLine } from '../src/protocol.ts'
-import { linkPair } from './memory-links.ts'
+import { readLine, writeLine } from '../src/protocol.ts'
 import { digest, manifestOf, receiving } from './receiving.ts'
 
 const slow = { tags: ['slow'], skip: process.platform === 'win32' }
@@ -144,26 +142,6 @@ test('resumption, deletion and the quota follow no link', slow, async (t) => {
   await send()
   await assert.rejects(send(), /has 0 left/)
 })
-
-test(
-  'an older receiver takes nothing of a transfer with links, and the sender says why',
-  slow,
-  async (t) => {
-    const source = await project(t, 'ln -s . self').list()
-    const [link, older] = linkPair()
-    const readAsReleased = async () => {
-      await readLine(older, {})
-      for (const _ of source.entries) await readLine(older, { path: checks.text(2048) })
-      await writeLine(older, { file: 0, offset: 0 })
-      older.close()
-    }
-    readAsReleased().catch((error) => refuse(older, error))
-    await assert.rejects(
-      sendFiles(link, source, () => {}),
-      /older Myelin cannot keep links/,
-    )
-  },
-)
 
 test('links are accepted if the file system keeps them inside, and only then', slow, async (t) => {
   const top = join(fs.realpathSync(receiving(t).root), 'moved')

@@ -43,8 +43,3 @@ export interface CliErrorParts {
 export function usageError(message: string, unknown?: UnknownName): CliError {
   return new CliError('CLI_USAGE', message, { unknown })
 }
-
-/** Whether the running agent is of a version that lacks a method or a parameter. */
-export function isTooOld(error: unknown): boolean {
-  return /has no parameter|method must be one of/.test(Object(error).message)
-}

@@ -46,7 +46,7 @@ export {
 } from './command.ts'
 export type { AgentCalls, AgentChoice, CommandHost, ItemOf, MethodTypes } from './command-host.ts'
 export { parseCommandLine } from './command-line.ts'
-export { CliError, isTooOld, type UnknownName, usageError } from './errors.ts'
+export { CliError, type UnknownName, usageError } from './errors.ts'
 export { parseJsonInput, requireExactNumber } from './exact-json.ts'
 export { linkedPath } from './linked-path.ts'
 export type { OptionValues } from './option-values.ts'

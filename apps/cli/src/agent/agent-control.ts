@@ -9,6 +9,7 @@ import { builtInFeatures } from '@myelin/node/features'
 import { requireEarlierFiles } from '../configuration/configuration.ts'
 import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'
+import { refusingOutdated } from './outdated-daemon.ts'
 
 export type AgentControl = AgentCalls<ControlMethods>
 
@@ -21,7 +22,11 @@ export async function openDaemonControl(settings: AgentSettings): Promise<AgentC
     const message = `the agent in ${settings.home} is not running; start it with: ${up}`
     throw new NodeError('NODE_DAEMON_ABSENT', message, { cause: cause.cause, kind: 'usage' })
   })
-  return wrap(control, { isDaemon: true, up, close: async () => {} })
+  return wrap(refusingOutdated(control, settings.home), {
+    isDaemon: true,
+    up,
+    close: async () => {},
+  })
 }
 
 /** Connects to the daemon of the home, or opens the home itself and looks for no peer. */

@@ -1,6 +1,5 @@
 // myelin request: sends one request and prints its answer.
 
-import { MyelinError } from '@myelin/base'
 import {
   agentOptions,
   customOption,
@@ -17,7 +16,6 @@ import {
 } from '@myelin/command'
 import type { PathOptions } from '@myelin/fabric'
 import type { ControlMethods } from '@myelin/node'
-import type { AgentControl } from '../agent/agent-control.ts'
 import type { CliHost } from '../host.ts'
 import { roomOnStdout } from '../messages/heard-message.ts'
 import { answerDetails, printAnswer } from '../messages/print-answer.ts'
@@ -74,7 +72,7 @@ export const request = define({
       const isCustom = options.custom
       const payload = await readPayload(type, operands.payload, { isCustom, messageBytesMax })
       const params = { to, type, payload, isCustom, show, timeoutMs }
-      return await print(await daemon.follow('request-anonymously', params, signal), to, output)
+      return await print(daemon.follow('request-anonymously', params, signal), to, output)
     }
     const settings = await loadSenderSettings({ options, environment })
     const { messageBytesMax } = settings.configuration.limits
@@ -86,31 +84,27 @@ export const request = define({
     // The daemon checks the path.
     const path = options.path as PathOptions['path']
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(path && { path }) }
-    return await print(answersOf(control, params, signal), to, output)
+    const answers = control.follow('request-stream', params, signal)
+    return await print(answers, to, output)
   },
 })
 
 type Answer = ControlMethods['request']['result']
 
-async function print(values: AsyncIterator<Answer>, to: string, output: Output): Promise<number> {
+async function print(
+  answers: Promise<AsyncIterator<Answer>>,
+  to: string,
+  output: Output,
+): Promise<number> {
   const waitText = `waiting for the answer of ${printable(to)}; press Ctrl-C to stop`
-  let next = await output.waiting(values.next(), waitText)
+  let next = await output.waiting(
+    answers.then((values) => values.next()),
+    waitText,
+  )
+  const values = await answers
   for (; next.done !== true; next = await values.next()) {
     printAnswer(output, next.value)
     await roomOnStdout()
   }
   return 0
-}
-
-async function* answersOf(
-  control: AgentControl,
-  params: ControlMethods['request']['params'],
-  signal: AbortSignal,
-): AsyncGenerator<Answer> {
-  const values = await control.follow('request-stream', params, signal).catch((error: unknown) => {
-    // A daemon of release 0.1 does not know the method. Nothing has been sent at this point.
-    if (control.isDaemon && error instanceof MyelinError && error.kind === 'usage') return undefined
-    throw error
-  })
-  yield* values ?? [await control.call('request', params, signal)]
 }

@@ -1,6 +1,5 @@
 // myelin subscribe: prints what peers publish, and runs the agent if it is not running.
 
-import { describeError } from '@myelin/base'
 import { agentOptions, defineCommand, showValue } from '@myelin/command'
 import type { Publication } from '@myelin/fabric'
 import { daemonOptions } from '../agent/agent-daemon.ts'
@@ -25,16 +24,9 @@ export const subscribe = defineCommand({
     const { operands, output, signal } = context
     const { topic } = operands
     const { knownName } = await import('@myelin/node')
-    let asked: { readonly gaps?: true } = { gaps: true }
     await runListener(context, {
       next: async (control, waitMs) => {
-        const hear = () => control.call('hear', { topic, waitMs, ...asked }, signal)
-        const next = await hear().catch((error: unknown) => {
-          // A daemon before 0.4.0 reports no gaps.
-          if (!describeError(error).includes('has no parameter')) throw error
-          asked = {}
-          return hear()
-        })
+        const next = await control.call('hear', { topic, waitMs, gaps: true }, signal)
         for (const gap of next.gaps ?? []) printGap(output, gap)
         return next
       },

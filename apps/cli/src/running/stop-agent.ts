@@ -1,5 +1,4 @@
-// Stops the agent of a home and waits for its end. An agent is asked through its socket. Only one of
-// release 0.1, which cannot be asked, gets a signal, and only when its process is proved.
+// Stops the agent of a home and waits for its end. It is asked through its socket, and gets no signal.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { MyelinError } from '@myelin/base'
@@ -12,7 +11,7 @@ import { holderSearch, holdsHome } from './agent-process.ts'
 
 const answerMs = 10_000
 const lookMs = 50
-/** The default of `shutdown.drainMs`, for an agent that does not tell its own. */
+/** The default of `shutdown.drainMs`, for an agent that ends before it answers. */
 const usualDrainMs = 10_000
 /** Time to close the stores after the open work has ended. */
 const closingMs = 20_000
@@ -44,12 +43,13 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
     })
   const isProved = await holdsHome(pid, home)
   const drainMs = await askToStop(control, patience)
-  if (drainMs === undefined && !isProved) {
-    const problem = `the agent in ${home} runs Myelin 0.1.0, and process ${pid} cannot be shown to be it`
-    throw new CliError('CLI_RUNNING', `${problem}; stop it where it was started, or ${search}`)
+  if (drainMs === undefined) {
+    const hint = isProved
+      ? `stop it with: kill ${pid}`
+      : `stop it where it was started, or ${search}`
+    throw new CliError('CLI_RUNNING', `the agent in ${home} still runs Myelin 0.1.0; ${hint}`)
   }
-  if (drainMs === undefined) process.kill(pid, 'SIGTERM')
-  const waitMs = (drainMs ?? usualDrainMs) + closingMs
+  const waitMs = drainMs + closingMs
   const deadline = new ProgressDeadline(waitMs, performance.now())
   using _watch = watchSending(control, deadline)
   // The socket of an agent closes after all of its stores.

@@ -17,7 +17,7 @@ export interface Entry {
   /** Undefined for a folder or a link. */
   readonly bytes?: number | undefined
   readonly isProgram?: boolean | undefined
-  /** The permission bits. Windows and older versions send none. */
+  /** The permission bits. Windows sends none. */
   readonly mode?: number | undefined
   /** Set for a symbolic link. */
   readonly target?: string | undefined
@@ -33,7 +33,7 @@ export interface Manifest {
 
 export const digestCheck = matching(/^[0-9a-f]{64}$/, '64 hexadecimal digits')
 
-/** A link has its path in `link`. An older receiver would take it for a folder, but refuses a line without `path`. */
+/** A link has its path in `link`. */
 type EntryLine = Partial<Entry> & { readonly link?: string }
 
 const pathText = checks.optional(checks.text(pathBytesMax))

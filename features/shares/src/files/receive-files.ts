@@ -24,6 +24,7 @@ export async function receiveFiles(
   files: readonly Entry[],
 ): Promise<void> {
   const start = await partial.open()
+  // A sender of 0.4.0 warns unless it gets `keepsModes`.
   await writeLine(link, { ...start, keepsModes: true })
   const syncs = new SyncBatches((...digests) => partial.record(...digests))
   const pause = pace()

@@ -6,12 +6,11 @@ import { open } from 'node:fs/promises'
 import { printableReason } from '@myelin/command'
 import { checks } from '@myelin/wire'
 import { ShareError } from '../errors.ts'
-import { batchBytes, nameBytesMax, pathBytesMax } from '../limits.ts'
+import { batchBytes, nameBytesMax } from '../limits.ts'
 import type { Link } from '../link.ts'
 import { readLine, writeLine } from '../protocol.ts'
 import { chunksOf } from './file-chunks.ts'
 import { bytesOf, checksumsOf, digestCheck, filesOf, linksOf, writeManifest } from './manifest.ts'
-import { isPrivate } from './modes.ts'
 import { pace } from './pace.ts'
 import { type Source, type SourceEntry, stampOf } from './source-files.ts'
 import { WriteBatch } from './write-batch.ts'
@@ -35,8 +34,6 @@ export interface Sent {
   readonly resumedBytes: number
   /** Of the file, or for a folder of the list of all checksums. */
   readonly sha256: string
-  /** Set if the receiver has ignored the modes of private files or folders. */
-  readonly warning?: string
 }
 
 /** The receiver has the files before the one with this number, and that one up to the offset. */
@@ -54,14 +51,11 @@ export async function sendFiles(
   const bytes = bytesOf(files)
   const start = await withAnswer(
     writeManifest(link, source),
-    readLine<Position & { keepsModes?: boolean }>(link, {
+    readLine<Position>(link, {
       file: checks.count,
       offset: checks.count,
-      keepsModes: checks.optional(checks.flag),
     }),
-  ).catch((error: unknown) => {
-    throw refusesLinks(source, error) ? keepsNoLinks() : error
-  })
+  )
   if (start.file > files.length || start.offset > (files[start.file]?.bytes ?? 0))
     throw new ShareError('SHARE_PROTOCOL', 'the receiver claims more than there is')
   let doneBytes = bytesOf(files.slice(0, start.file))
@@ -105,7 +99,7 @@ export async function sendFiles(
     .then(() => link.reader.read())
     .catch(() => {})
   const links = linksOf(source.entries).length
-  const sent: Sent = {
+  return {
     event: 'sent',
     ...receipt,
     files: files.length,
@@ -113,10 +107,6 @@ export async function sendFiles(
     bytes,
     resumedBytes,
   }
-  if (start.keepsModes || !source.entries.some(isPrivate)) return sent
-  const problem =
-    "the receiver's older Myelin ignores modes, so only the transfer's folder protects private files"
-  return { ...sent, warning: `${problem}; run "chmod -R go=" on it before they are moved` }
 }
 
 /** A receiver that refuses stops reading, and its reason is worth more than the error of the write. */
@@ -129,20 +119,6 @@ async function withAnswer<Answer>(
     throw error
   })
   return (await Promise.all([answer, written]))[0]
-}
-
-/** An older receiver misses the `path` in the line of a link. */
-function refusesLinks({ entries }: Source, error: unknown): boolean {
-  const havePaths = entries.every(({ path }) => checks.text(pathBytesMax).accepts(path))
-  return havePaths && linksOf(entries).length > 0 && /^path must be/.test(Object(error).message)
-}
-
-function keepsNoLinks(): ShareError {
-  const problem = "the receiver's older Myelin cannot keep links, so nothing was sent"
-  return new ShareError(
-    'SHARE_INPUT',
-    `${problem}; upgrade it, or use --links follow or --links skip`,
-  )
 }
 
 function contentOf({ local, bytes = 0, stamp }: SourceEntry): Buffer {

@@ -1,13 +1,6 @@
 // myelin stage list: who serves which layers of which language model.
 
-import {
-  agentOptions,
-  defineCommand,
-  isTooOld,
-  type Output,
-  printable,
-  usageError,
-} from '@myelin/command'
+import { agentOptions, defineCommand, type Output, printable } from '@myelin/command'
 import { coverageText, type Named, type SplitModel } from '../models.ts'
 import { layersText } from '../stage-report.ts'
 import type { Unanswered } from '../survey.ts'
@@ -24,10 +17,7 @@ export const stageList = defineCommand({
   examples: ['myelin stage list'],
   run: async ({ host, options, output, signal }) => {
     await using agent = await host.openAgent<StageMethods>({ ...options, callsPeer: true })
-    const asking = agent.call('stage-list', {}, signal).catch((error: unknown) => {
-      if (!isTooOld(error)) throw error
-      throw usageError('the running agent is too old to list stages; restart it with this version')
-    })
+    const asking = agent.call('stage-list', {}, signal)
     const list = await output.waiting(asking, 'asking the peers')
     output.result(list, () =>
       list.models.length === 0

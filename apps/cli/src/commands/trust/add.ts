@@ -1,6 +1,6 @@
 // myelin trust add: trusts an agent, by its id.
 
-import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
+import { agentOptions, defineCommand, printable } from '@myelin/command'
 import { openTrustControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
@@ -65,10 +65,6 @@ export const trustAdd = defineCommand({
       params,
       signal,
     )
-    if (postQuantumKey !== undefined && postQuantumKey !== 'none' && postQuantum === undefined)
-      throw usageError(
-        'the running agent needs Myelin 0.3.0 to pin the key; restart it, and run this again',
-      )
     output.result({ agent, name, roles, source, postQuantum }, () => [
       `${name === undefined ? '' : `${printable(name)} `}${agent} is trusted as ${roles.join(', ')}`,
       ...(postQuantum ? [`it has to prove the post-quantum key ${postQuantum.key}`] : []),

@@ -29,8 +29,7 @@ export const trustRemove = defineCommand({
     const keeping = options['keep-memberships'] ? { keepMemberships: true } : {}
     const params = { agent: operands.agent, ...keeping }
     const removed = await control.call('trust-remove', params, signal)
-    // A daemon of an earlier version lists nothing.
-    const { entry, isConfigured, ended = [], remaining = [], unchecked = [] } = removed
+    const { entry, isConfigured, ended = [], remaining, unchecked } = removed
     const { agent, name } = entry
     output.result({ agent, name, isConfigured, ended, remaining, unchecked }, () => [
       `${name === undefined ? '' : `${printable(name)} `}${agent} is no longer trusted`,

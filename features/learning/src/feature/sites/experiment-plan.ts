@@ -8,7 +8,7 @@ import { anyText, type Checked, listOf, optional, record, whole } from '@myelin/
 import { writeFileAtomic } from '@myelin/base/system'
 import { CliError, type CommandHost, printable, usageError } from '@myelin/command'
 import { experimentFile } from '../names.ts'
-import { orTooOld, type SiteAgent } from './commands/site-agent.ts'
+import type { SiteAgent } from './commands/site-agent.ts'
 import { sitesMax } from './limits.ts'
 import type { SiteMethods } from './methods.ts'
 import { idOf, isSameProgram, programCheck } from './program.ts'
@@ -68,7 +68,7 @@ export async function planExperiment(
   const agentHome = given === undefined ? before?.agentHome : resolve(given)
   await using agent = await openStandingAgent(host, agentHome)
   // After a restart, a name could lead to another agent.
-  const found = await orTooOld(agent.call('site-find', { names: before ? [] : names }))
+  const found = await agent.call('site-find', { names: before ? [] : names })
   const ids = before?.sites.map(({ agent }) => agent) ?? found.sites
   const twice = names.find((_, at) => ids.indexOf(ids[at]!) < at)
   if (twice !== undefined) throw usageError(`--sites names ${printable(twice)} twice`)

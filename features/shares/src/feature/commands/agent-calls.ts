@@ -10,10 +10,8 @@ import {
   type CommandHost,
   type DefineCommand,
   defineCommand,
-  isTooOld,
   type MethodTypes,
   type ServiceHost,
-  usageError,
 } from '@myelin/command'
 import { reconnectBackoff } from '../../limits.ts'
 import type { ShareMethods } from '../methods.ts'
@@ -106,15 +104,6 @@ export function watchForDaemon(path: string, found: () => void): Disposable {
 export function asCaller(options: object): AgentChoice {
   const { mesh, 'mesh-key': key } = Object(options)
   return { ...(options as AgentChoice), callsPeer: mesh !== true && key === undefined }
-}
-
-export async function orTooOld<Value>(answer: Promise<Value>): Promise<Value> {
-  try {
-    return await answer
-  } catch (error) {
-    if (!isTooOld(error)) throw error
-    throw usageError('the running agent is too old to store shares; restart it with this version')
-  }
 }
 
 export function isAgentGone(error: unknown): boolean {

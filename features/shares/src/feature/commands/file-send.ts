@@ -74,7 +74,6 @@ export const fileSend = define({
     const exclude = options.exclude?.length ? options.exclude : undefined
     if (exclude?.some((pattern) => /^!?\.?\/*$/.test(pattern)))
       throw usageError("--exclude needs a pattern for names in the folder, such as '*.log'")
-    // An earlier daemon refuses these two.
     const choices = {
       ...(exclude && { exclude }),
       ...(options['allow-secrets'] && { allowsSecrets: true }),
@@ -108,7 +107,6 @@ export const fileSend = define({
     output.result(sent, () => [
       ...sent.skipped.map(({ path, reason }) => `left out ${printableReason(path)}: ${reason}`),
       ...(sent.excluded ?? []).map(excludedLine),
-      ...(sent.warning === undefined ? [] : [`warning: ${sent.warning}`]),
       `sent ${counted(sent.files, 'file')}, ${sent.links ? `${counted(sent.links, 'link')}, ` : ''}${sent.bytes} bytes, into ${printable(sent.folder)}`,
       `sha256 ${sent.sha256}`,
     ])

@@ -2,7 +2,6 @@
 
 import {
   type ItemOf,
-  isTooOld,
   numberOption,
   type OptionSpecs,
   type Output,
@@ -14,13 +13,7 @@ import { connectionsByDefault, listedMax, peersAtFullUse } from '../../limits.ts
 import { isShareName, roleText, type ShareKind } from '../../names.ts'
 import type { OwnerEvent, ShareMethods, Stored } from '../methods.ts'
 import type { Offered, PlanTerms, Remote, SharePlan } from '../share-plans.ts'
-import {
-  asCaller,
-  keepRunning,
-  orTooOld,
-  type ShareAgent,
-  type ShareContext,
-} from './agent-calls.ts'
+import { asCaller, keepRunning, type ShareAgent, type ShareContext } from './agent-calls.ts'
 import { lostToLaterAgent, surroundingsFor } from './command-surroundings.ts'
 
 interface SharingOptions {
@@ -120,22 +113,14 @@ export async function keepSharing<Kind extends SharePlan['method']>(
   return 0
 }
 
-/** Starts a share or forward with the surroundings of this command, if the agent knows of those. */
-export async function follow<Kind extends Method>(
+/** Starts a share or forward with the surroundings of this command. */
+export function follow<Kind extends Method>(
   agent: ShareAgent,
   method: Kind,
   terms: PlanTerms[Kind],
-  { output, signal }: Context,
+  { signal }: Context,
 ): Promise<AsyncIterable<ItemOf<ShareMethods[Kind]['result']>>> {
-  const start = (params: object) => agent.follow(method, params as never, signal)
-  try {
-    return await start({ ...terms, ...surroundingsFor(method) })
-  } catch (error) {
-    if (!isTooOld(error)) throw error
-    warn(output, ['the running agent is older, and uses its own umask, priority and certificates'])
-    const { isAnyLoopback: _, ...known } = Object(terms)
-    return await start(known)
-  }
+  return agent.follow(method, { ...terms, ...surroundingsFor(method) } as never, signal)
 }
 
 /** Needs no running agent. `describe` says for whom it is. */
@@ -148,7 +133,7 @@ export async function store<Kind extends Method>(
   const { output, signal } = context
   await using agent = await openStore(context)
   const params = { ...terms, ...surroundingsFor(method), store: true }
-  const events = await orTooOld(agent.follow(method, params as never, signal))
+  const events = await agent.follow(method, params as never, signal)
   const answer = (await events.next()).value as Stored
   const warnings = [...answer.warnings, ...(agent.isDaemon ? [] : lostToLaterAgent(method))]
   warn(output, warnings)

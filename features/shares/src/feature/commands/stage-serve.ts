@@ -2,14 +2,7 @@
 
 import { basename } from 'node:path'
 import { readSize } from '@myelin/base'
-import {
-  CliError,
-  isTooOld,
-  numberOption,
-  ownProgram,
-  printableReason,
-  usageError,
-} from '@myelin/command'
+import { CliError, numberOption, ownProgram, printableReason, usageError } from '@myelin/command'
 import { findPython, pythonEnvironment } from '@myelin/command/python'
 import { listedMax } from '../../limits.ts'
 import { dtypes, everyRole } from '../../names.ts'
@@ -127,10 +120,7 @@ async function* follow(
   { output, signal }: ShareContext,
 ): AsyncGenerator<StageCallEvent> {
   const all = { ...params, ...surroundingsFor('share-stage') }
-  const events = await agent.follow('share-stage', all as never, signal).catch((error: unknown) => {
-    if (!isTooOld(error)) throw error
-    throw usageError('the running agent is too old to serve stages; restart it with this version')
-  })
+  const events = await agent.follow('share-stage', all as never, signal)
   for await (const event of events) {
     if (event.event === 'log') output.note(printableReason(event.text))
     if (event.event === 'starting') {

@@ -12,7 +12,7 @@ import { listedMax } from '../../limits.ts'
 import { everyRole, roleText } from '../../names.ts'
 import type { ShareMethods } from '../methods.ts'
 import type { StoredShare } from '../stored/stored-report.ts'
-import { define, orTooOld } from './agent-calls.ts'
+import { define } from './agent-calls.ts'
 import { eventLine, repeated } from './sharing.ts'
 
 const operands = {
@@ -30,7 +30,7 @@ export const shareList = define({
   examples: ['myelin share list'],
   run: async ({ host, options, output, signal }) => {
     await using agent = await host.openAgent<ShareMethods>(options)
-    const found = await orTooOld(agent.call('share-list', {}, signal))
+    const found = await agent.call('share-list', {}, signal)
     const shares = found.shares.map(({ events: _, ...one }) => one)
     const rows = found.shares.map((one) => [one.share, one.state, usersOf(one), targetOf(one)])
     output.result({ shares }, () =>
@@ -50,8 +50,7 @@ export const shareShow = define({
   examples: ['myelin share show mcp/notes'],
   run: async ({ host, operands: { share }, options, output, signal }) => {
     await using agent = await host.openAgent<ShareMethods>(options)
-    const one = (await orTooOld(agent.call('share-list', { share }, signal)))
-      .shares[0] as StoredShare
+    const one = (await agent.call('share-list', { share }, signal)).shares[0] as StoredShare
     output.result(one, () => [
       ...headLines(one),
       ...one.events.map((event) => `${event.timestamp} ${printableReason(eventLine(event))}`),
@@ -98,7 +97,7 @@ export const shareChange = define({
     )
       throw usageError('say what to change, such as --add AGENT or --pause')
     await using agent = await host.openAgent<ShareMethods>(options)
-    const one = await orTooOld(agent.call('share-change', { share, ...change }, signal))
+    const one = await agent.call('share-change', { share, ...change }, signal)
     const { events: _, ...result } = one
     output.result(result, () => headLines(one))
     if (change.droppedPeers.length > 0 && one.roles.length > 0)
@@ -116,7 +115,7 @@ export const shareRemove = define({
   examples: ['myelin share remove mcp/notes'],
   run: async ({ host, operands: { share }, options, output, signal }) => {
     await using agent = await host.openAgent<ShareMethods>(options)
-    const removed = await orTooOld(agent.call('share-remove', { share }, signal))
+    const removed = await agent.call('share-remove', { share }, signal)
     output.result(removed, () => [`removed ${removed.share}`])
     return 0
   },

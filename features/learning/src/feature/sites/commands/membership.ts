@@ -13,7 +13,7 @@ import { confinementOf, lostConfinement, lostWarning } from '@myelin/command/sur
 import type { SiteStatus } from '../site-status.ts'
 import { endText, spendingText, stateText, termFacts } from '../site-words.ts'
 import { givesSetup, launchOf, setupOptions, termsOf } from './setup-options.ts'
-import { openSite, orTooOld } from './site-agent.ts'
+import { openSite } from './site-agent.ts'
 
 const tokenBytesMax = 32_768
 const notRunning =
@@ -41,7 +41,7 @@ export const siteJoin = defineCommand({
     }
     const token = (await copiedText(operands.token, tokenBytesMax)).trim()
     await using agent = await openSite(host, options)
-    const joined = await orTooOld(agent.call('site-join', { token, ...setup }, signal))
+    const joined = await agent.call('site-join', { token, ...setup }, signal)
     const status = await agent.call('site-status', {}, signal)
     const lost = lostConfinement(confinementOf(), confinementOf(status.processId ?? process.ppid))
     if (lost.length > 0) output.note(`warning: ${lostWarning(false, lost)}`)
@@ -60,7 +60,7 @@ export const siteStatus = defineCommand({
   examples: ['myelin site status'],
   run: async ({ host, options, output, signal }) => {
     await using agent = await openSite(host, options)
-    const status = await orTooOld(agent.call('site-status', {}, signal))
+    const status = await agent.call('site-status', {}, signal)
     output.result(status, () => statusLines(status))
     return 0
   },
@@ -86,7 +86,7 @@ export const siteChange = defineCommand({
     if (options.env.length > 0 && options.python === undefined)
       throw usageError('--env replaces how programs start, so give --python too')
     await using agent = await openSite(host, options)
-    const before = (await orTooOld(agent.call('site-status', {}, signal))).terms
+    const before = (await agent.call('site-status', {}, signal)).terms
     const isPrivate = before.isPrivate && !options['allow-plain']
     const terms = termsOf(options, environment, { ...before, isPrivate })
     const launch = options.python === undefined ? undefined : await launchOf(options, environment)
@@ -107,7 +107,7 @@ export const siteLeave = defineCommand({
   examples: ['myelin site leave'],
   run: async ({ host, options, output, signal }) => {
     await using agent = await openSite(host, options)
-    await orTooOld(agent.call('site-leave', {}, signal))
+    await agent.call('site-leave', {}, signal)
     output.result({ hasLeft: true }, () => [
       'this agent is no site any more; its privacy account stays',
     ])

@@ -4,7 +4,7 @@ import { agentOptions, type Command, defineCommand, printable, usageError } from
 import { idOf, programDigest, sourceLines } from '../program.ts'
 import { readProgram } from '../program-files.ts'
 import type { ListedProgram } from '../site-status.ts'
-import { openSite, orTooOld, type SiteAgent } from './site-agent.ts'
+import { openSite, type SiteAgent } from './site-agent.ts'
 
 const name = { describes: 'As "myelin site programs" shows it.' } as const
 const someDigest = {
@@ -19,7 +19,7 @@ export const sitePrograms = defineCommand({
   examples: ['myelin site programs'],
   run: async ({ host, options, output, signal }) => {
     await using agent = await openSite(host, options)
-    const { programs } = await orTooOld(agent.call('site-status', {}, signal))
+    const { programs } = await agent.call('site-status', {}, signal)
     const rows = programs.map((one) => [one.name, stateOf(one), one.digest.slice(0, 16)])
     output.result({ programs }, () =>
       rows.length === 0
@@ -64,7 +64,7 @@ export const siteAllow = defineCommand({
   run: async ({ host, operands, options, output, signal }) => {
     const program = await readProgram(operands.path)
     await using agent = await openSite(host, options)
-    await orTooOld(agent.call('site-allow', { program }, signal))
+    await agent.call('site-allow', { program }, signal)
     const id = idOf(program)
     output.result({ ...id, state: 'approved' }, () => [`approved ${id.name} ${id.digest}`])
     return 0
@@ -127,7 +127,7 @@ async function findProgram(
   signal: AbortSignal,
   preferred?: ListedProgram['state'],
 ): Promise<ListedProgram> {
-  const { programs } = await orTooOld(agent.call('site-status', {}, signal))
+  const { programs } = await agent.call('site-status', {}, signal)
   const all = programs.filter((one) => one.name === name && one.digest.startsWith(digest))
   const best = all.filter(({ state }) => state === preferred)
   const [one, other] = best.length > 0 ? best : all
