@@ -29,6 +29,8 @@ interface Case {
   run(stage: Stage, released: string): Promise<void>
 }
 
+/** Version 0.2.0, which wrote the first format, and whose workers know no journal. No session refuses it in a broker. */
+const firstFormatCommit = '1aac5f27'
 const keeper = [undefined]
 const brokers = [redis, nats]
 const cases: readonly Case[] = [
@@ -38,8 +40,9 @@ const cases: readonly Case[] = [
     run: together,
   },
   {
-    title: 'a released worker gets no job with a step or a message',
-    stores: [...keeper, ...brokers],
+    title: 'a worker of 0.2.0 gets no job with a step or a message',
+    stores: brokers,
+    commit: firstFormatCommit,
     run: journaledJobs,
   },
   { title: 'current agents use a released keeper', stores: keeper, run: releasedKeeper },
@@ -47,7 +50,6 @@ const cases: readonly Case[] = [
     title: 'the current Python SDK uses a released agent',
     stores: keeper,
     kind: 'Python',
-    commit: '5f0338bc',
     run: releasedAgent,
   },
   {
@@ -56,7 +58,12 @@ const cases: readonly Case[] = [
     kind: 'command',
     run: releasedAgent,
   },
-  { title: 'the jobs that the release has stored go on', stores: brokers, run: storedJobs },
+  {
+    title: 'the jobs that 0.2.0 has stored go on',
+    stores: brokers,
+    commit: firstFormatCommit,
+    run: storedJobs,
+  },
   {
     title: 'a record of a later format is left alone and named',
     stores: brokers,
@@ -120,7 +127,7 @@ async function together(stage: Stage, released: string): Promise<void> {
   assert.equal(await stage.myelin('old', ['job', 'submit', 'q', '--wait'], released), 'current')
 }
 
-/** At a broker, the released worker is also the only agent that sees the loss of the current one. */
+/** The old worker is also the only agent that sees the loss of the current one. */
 async function journaledJobs(stage: Stage, released: string): Promise<void> {
   const stepped = await stage.submit('step')
   const first = await stage.start('a')
@@ -136,11 +143,10 @@ async function journaledJobs(stage: Stage, released: string): Promise<void> {
   await stage.submitter.close()
   await first[Symbol.asyncDispose]()
   // No call could show that the registration is dropped without doing that itself.
-  if (stage.broker !== undefined) await setTimeout(startGraceMs + 2000)
+  await setTimeout(startGraceMs + 2000)
   const { jobs } = (await stage.open()).submitter
   assert.equal(await resultOf(await stage.submit('answer')), 'old')
-  const limiting = jobs.setRateLimit('q', { starts: 100, periodMs: 1000 })
-  await (stage.broker === undefined ? limiting : assert.rejects(limiting, /upgrade/))
+  await assert.rejects(jobs.setRateLimit('q', { starts: 100, periodMs: 1000 }), /upgrade/)
   await stage.start('b')
   const results = await Promise.all(ids.map(async (id) => await resultOf(await jobs.get(id))))
   assert.deepEqual([results.join(''), stage.calls('old')], ['abbbbbbb', 1])
@@ -165,13 +171,10 @@ async function releasedKeeper(stage: Stage, released: string): Promise<void> {
   )
   const job = await jobs.submit('other', undefined, { at, backoffMs: 10 })
   assert.deepEqual([await resultOf(job), await Array.fromAsync(job)], ['halfway', ['part']])
-  assert.partialDeepStrictEqual(await job.status(), { attempt: 2, failures: 0, isPaused: false })
-  await assert.rejects(jobs.pause('other', { at }), /upgrade/)
-  for (const terms of [{ orderingKey: 'a' }, { cron: '@daily', idempotencyKey: 'a' }])
-    await assert.rejects(jobs.submit('other', 0, { at, ...terms }), /upgrade/)
-  await assert.rejects(job.send('go'), /upgrade/)
+  assert.partialDeepStrictEqual(await job.status(), { attempt: 2, failures: 1 })
   jobs.work('steps', ({ step }) => step('a', () => 1), { at })
-  await assert.rejects(resultOf(await jobs.submit('steps', 0, { at })), /knows no steps.*upgrade/)
+  const terms = { at, orderingKey: 'a', attempts: 2 }
+  assert.equal(await resultOf(await jobs.submit('steps', 0, terms)), 1)
 }
 
 async function releasedAgent(stage: Stage, released: string): Promise<void> {

@@ -1,4 +1,4 @@
-// Members of the first build of 0.3.0 and current ones in one mesh with the full view.
+// Members of the last release and current ones in one mesh with the full view.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -10,17 +10,15 @@ import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { bundleReleased } from '../faults/storm/released.ts'
+import { bundleReleased, releasedCommit } from '../faults/storm/released.ts'
 
-const firstBuildCommit = 'c2a899d3'
-
-test('members of the first build list, hear and serve current ones', {
+test('released members list, hear and serve current ones', {
   tags: ['slow'],
 }, async (t) => {
-  const folder = await bundleReleased({ member: 'lab/faults/released-member.ts' }, firstBuildCommit)
-  if (folder === undefined) return t.skip(`this clone lacks the commit ${firstBuildCommit}`)
+  const folder = await bundleReleased({ member: 'lab/faults/released-member.ts' })
+  if (folder === undefined) return t.skip(`this clone lacks the commit ${releasedCommit}`)
   const key = MeshKey.generate(systemRandom).toText()
-  const firstBuild = async (name: string, ...bootstrap: string[]) => {
+  const released = async (name: string, ...bootstrap: string[]) => {
     const child = spawn(process.execPath, [join(folder, 'member.mjs'), name, key, ...bootstrap], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
@@ -35,9 +33,9 @@ test('members of the first build list, hear and serve current ones', {
       mesh: { isOn: true, admission: 'accept', key },
       discovery: { use: ['bootstrap', 'gossip'], bootstrap: [address] },
     })
-  const first = await firstBuild('old-1')
+  const first = await released('old-1')
   await using ann = await current('ann', first.address)
-  const second = await firstBuild('old-2', ann.addresses[0] ?? '')
+  const second = await released('old-2', ann.addresses[0] ?? '')
   await using _ben = await current('ben', second.address)
   const mesh = ann.mesh ?? assert.fail()
   for (const name of ['old-1', 'old-2']) {

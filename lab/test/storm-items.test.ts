@@ -149,32 +149,6 @@ test('a note that one process reads twice is a fault', (t) => {
   assert.deepEqual(checkRepeats(ledger), ['agent-3 has read the note agent-1.49 twice'])
 })
 
-test('a gap or lost keys excuse only notes of the released version, a gap only one', (t) => {
-  const excused = (to: string, change: Partial<Deed>) => {
-    const note = (ms: number) => ({
-      ...made('note', 'agent-4', ms),
-      to: [to],
-      epoch: 6,
-      isReleased: true,
-      ...change,
-    })
-    const ledger = ledgerWith(t, note(220), note(230))
-    ledger.add('joined', { name: 'agent-2', epoch: 7, ms: 240 })
-    ledger.add('unreadable', { by: 'agent-1', from: actor('agent-4').agent, epoch: 6 })
-    return checkSent(ledger, scene).excused
-  }
-  const members = ['agent-1', 'agent-2', 'agent-3']
-  assert.deepEqual(
-    members.map((to) => excused(to, {})),
-    [1, 2, 0],
-  )
-  for (const change of [{ epoch: 7 }, { isReleased: false }])
-    assert.deepEqual(
-      members.map((to) => excused(to, change)),
-      [0, 0, 0],
-    )
-})
-
 test('a removed agent that hears something new, or calls the domain, is a fault', (t) => {
   const ledger = ledgerWith(t)
   ledger.add('removed', { name: 'spare-1', at: 'agent-2', ms: 300 })

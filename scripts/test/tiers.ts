@@ -151,7 +151,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-upgrade.e2e.test.ts',
     'examples/research-agent/research-agent.e2e.test.ts',
   ],
-  projects: ['lab/test/projects.e2e.test.ts', 'lab/test/python-upgrade.e2e.test.ts'],
+  projects: ['lab/test/projects.e2e.test.ts', 'lab/test/outdated-agent.e2e.test.ts'],
   authority: ['features/threshold/test/second-day.e2e.test.ts'],
   dashboard: ['lab/test/dashboard.e2e.test.ts', 'lab/test/job-search.e2e.test.ts'],
   proofs: ['features/scores/test/real-proof.e2e.test.ts'],

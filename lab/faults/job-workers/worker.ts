@@ -1,5 +1,5 @@
 // The worker in TypeScript. The input of a job names what its handler does (`Input` in stage.ts).
-// It is also bundled with the released sources, so it uses only their API, except for `step`.
+// It is also bundled with the released sources, down to 0.2.0, so it uses only their API, except for `step`.
 
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'

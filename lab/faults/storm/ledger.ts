@@ -19,12 +19,8 @@ export interface Deed {
   readonly item: string
   readonly ms: number
   readonly to?: readonly string[]
-  /** Of the group, when a note was begun. */
-  readonly epoch?: number
   /** When a note was begun and confirmed, by the clock of its author. */
   readonly wallMs?: readonly [number, number]
-  /** The author of a note ran the released version, which resends nothing. */
-  readonly isReleased?: boolean
   /** Of a note or job, and the agent that keeps the job. */
   readonly id?: string
   readonly keeper?: string
@@ -66,11 +62,9 @@ interface Books {
   readonly losses: Loss
   /** What was pending on a removed machine or refused at its removal, or pending on a lost one and not in its backup. */
   readonly stranded: Pending & { readonly at: string }
-  /** A member has told its program of a note that it could not decrypt. */
-  readonly unreadable: { readonly by: string; readonly from: AgentId; readonly epoch: number }
   /** A copy of the vault has told its program that an entry counts no more. */
   readonly withdrawn: { readonly item: string; readonly by: string }
-  readonly joined: { readonly name: string; readonly epoch: number; readonly ms: number }
+  readonly joined: { readonly name: string; readonly ms: number }
   /** A member of the cluster has found that it counts. */
   readonly counting: { readonly name: string; readonly ms: number }
   readonly callers: { readonly name: string; readonly address: string; readonly ms: number }

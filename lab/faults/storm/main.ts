@@ -65,7 +65,7 @@ console.log(`confirmed: ${listed(items)}`)
 console.log(`mail was stored by: ${listed(ways)}`)
 console.log(`${renewed} certificates renewed, ${revoked} revoked; ${trusted} agents trusted`)
 console.log(
-  `${excused} items other than mail are missing for a documented cause: a removal, a lost machine or a released sender`,
+  `${excused} items other than mail are missing for a documented cause: a removal or a lost machine`,
 )
 console.log(`heap after a collection, by thirds: ${held.map(mib).join(', ')} MiB`)
 if (hasSnapshots) console.log(`heap snapshots: ${report.folder}`)

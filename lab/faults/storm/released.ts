@@ -8,7 +8,8 @@ import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
-export const releasedCommit = '1aac5f27'
+/** Version 0.4.0. */
+export const releasedCommit = '5f0338bc'
 
 const root = resolve(import.meta.dirname, '../../..')
 const run = promisify(execFile)

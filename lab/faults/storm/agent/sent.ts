@@ -55,11 +55,10 @@ function sendNotes(worker: Worker): void {
       else await groups.join(sharedName)
     }
     const group = await groups.open(sharedName)
-    ledger.add('joined', { name, epoch: Number(group.epoch), ms: Date.now() })
+    ledger.add('joined', { name, ms: Date.now() })
     using _watch = group.watch((event) => {
       if (event.kind !== 'gap') return
-      const { from, to, id, epoch, reason } = event.gap
-      if (epoch !== undefined) ledger.add('unreadable', { by: name, from, epoch })
+      const { to, id, reason } = event.gap
       // A member that learns of its removal names the notes that it can no longer resend.
       if (reason !== 'unconfirmed' || !worker.isSpare) return
       const item = ledger.rows('did').find((deed) => deed.id === id)?.item ?? ''
@@ -71,13 +70,12 @@ function sendNotes(worker: Worker): void {
   worker.produce('note', async (item) => {
     const [group] = await groups.list()
     if (group === undefined) return undefined
-    const epoch = Number(group.epoch)
     const inside = new Set<string>(group.members.map((member) => member.agent))
     const to = scene.agents.filter((one) => one.name !== name && inside.has(one.agent))
     const beganMs = actorClock.wallMs()
     const id = await group.send('note', bytesOf(item))
     const wallMs = [beganMs, actorClock.wallMs()] as const
-    return { to: to.map((one) => one.name), epoch, wallMs, id, isReleased: !('gaps' in group) }
+    return { to: to.map((one) => one.name), wallMs, id }
   })
 }
 

@@ -14,7 +14,6 @@ import {
   type Pending,
 } from '../ledger.ts'
 import { roles, type StormScene } from '../scene.ts'
-import { noteExcuses } from './notes.ts'
 
 export interface Verdict {
   readonly faults: string[]
@@ -80,7 +79,6 @@ export function checkKept(ledger: Ledger, { agents, relay }: StormScene): Verdic
 
 /** Every confirmed item has reached each agent to which it was sent. */
 export function checkSent(ledger: Ledger, scene: StormScene): Verdict {
-  const mayLackNote = noteExcuses(ledger, scene)
   const heard = heardIn(ledger)
   const arrived = new Set(heard.map(({ kind, item, by }) => `${kind} ${item} ${by}`))
   const [deeds, stranded] = [ledger.rows('did'), ledger.rows('stranded')]
@@ -93,7 +91,7 @@ export function checkSent(ledger: Ledger, scene: StormScene): Verdict {
     const missing = deeds.filter(
       ({ kind, item, to }) => to?.includes(name) && !arrived.has(`${kind} ${item} ${name}`),
     )
-    const lost = missing.filter((deed) => !wasStranded(deed) && !mayLackNote(deed, name))
+    const lost = missing.filter((deed) => !wasStranded(deed))
     excused += missing.length - lost.length
     return [...Map.groupBy(lost, ({ kind }) => kind).values()].flatMap((some) => lacks(name, some))
   })
