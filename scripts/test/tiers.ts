@@ -40,7 +40,6 @@ export const featurePaths: Readonly<Record<string, string>> = {
   metrics: 'integrations/gateway/test/metrics-server.e2e.test.ts',
   mixes: 'features/mix/test/agents/mix-threads.e2e.test.ts',
   nat: 'packages/fabric/test/hole-ports.e2e.test.ts',
-  names: 'packages/node/test/features/program-names.e2e.test.ts',
   nnp: 'packages/node/test/interop/nnp.e2e.test.ts',
   onion: 'features/onion/test/agents/onion.test.ts',
   'python-style': 'sdks/python/test/lint.e2e.test.ts',

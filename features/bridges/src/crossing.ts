@@ -85,7 +85,6 @@ export class Crossing {
     checkOptions('Crossing', options, crossingRules)
     this.#options = options
     for (const type of options.types) {
-      options.agent.types.reclaim?.(type, 'client')
       requireFree(options.agent, type)
       this.#register(type)
     }

@@ -89,8 +89,6 @@ export interface Attachment {
   hides?(peer: AgentId): boolean
   /** Whether a text is meant as a name that contains the key of its agent. The feature resolves it, by `fabric.findBy`. */
   isKeyName?(text: string): boolean
-  /** Removes what `attach` has set up for a reserved type of a built-in feature. @internal */
-  releaseType?(type: string): void
   /** Called after the sessions have closed, because they may run over its transports. */
   close?(): unknown
 }

@@ -62,16 +62,6 @@ export function createAgent<const Features extends readonly AnyFeature[]>(
   options: CreateAgentOptions & { readonly features: Features } & NoInfer<SettingsFor<Features>>,
 ): Promise<NodeAgent>
 /**
- * The same, if a setting of your features has the name of a later built-in one.
- *
- * @experimental The design of features of your own is not settled.
- */
-export function createAgent<const Features extends readonly AnyFeature[]>(
-  options: { readonly features: Features } & NoInfer<
-    Omit<CreateAgentOptions, keyof SettingsFor<Features>> & SettingsFor<Features>
-  >,
-): Promise<NodeAgent>
-/**
  * Creates an agent, which listens when this resolves. Without `home`, its keys live as long as the
  * process. Throws `NODE_CONFIGURATION` with all faults at once.
  *
@@ -119,9 +109,8 @@ async function compose(
   const logger = chosen ?? exceptionPrinter(systemClock)
   const isHeard = chosen !== undefined && chosen !== silentLogger
   const { clock, log } = containFaults(options.clock ?? systemClock, logger, isHeard)
-  // The names `crypto` and `cipher` may be those of the program's own settings.
-  const cipher = 'cipher' in settings.configuration ? undefined : options.cipher
-  checkFipsMode(settings.configuration.crypto?.isFips === true, { random, cipher })
+  const { cipher } = options
+  checkFipsMode(settings.configuration.crypto.isFips, { random, cipher })
   const schemes = await schemesOf(settings.configuration, { cipher })
   const creation = { ...settings, options, clock, random, logger, log, opened, agent: () => agent }
   const belongings = await openBelongings(creation)

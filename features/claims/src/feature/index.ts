@@ -104,7 +104,7 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
         })
       },
     }
-    return { members: { claims }, releaseType: () => void host.fabric.types.unregister(claimType) }
+    return { members: { claims } }
   },
   open: async (host) => (await import('./agent-claims.ts')).openClaims(host),
   control: async () => (await import('./control.ts')).claimControl,

@@ -28,10 +28,10 @@ export const shares: Feature<OpenShares, typeof settings, Shape> = {
       ? await (await import('./stored/restored-shares.ts')).pauseRestored(restoring)
       : [],
   attach: ({ fabric }, slot) => {
-    const handling = fabric.handleStream(streamType, async (stream, from) =>
+    fabric.handleStream(streamType, async (stream, from) =>
       (await slot.open()).shares.accept(stream, from),
     )
-    return { releaseType: () => handling[Symbol.dispose]() }
+    return {}
   },
   open: async (host) =>
     (await import('./open-shares.ts')).openShares(host, () => {

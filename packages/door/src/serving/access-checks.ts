@@ -49,23 +49,13 @@ export class AccessChecks {
   }
 
   decode({ type, payload }: { readonly type: string; readonly payload: Uint8Array }): unknown {
-    this.useType(type)
+    this.requireType(type)
     return payloadValue(this.#agent, type, payload)
   }
 
   register(type: string): void {
-    this.useType(type)
-    registerPlaceholder(this.#agent, wholeTypeOf(type))
-  }
-
-  /** For a type that the program has named itself. A peer must not be able to turn a feature off. */
-  useType(type: string): void {
-    this.reclaim(type)
     this.requireType(type)
-  }
-
-  reclaim(type: string): void {
-    if (this.#rights.isOwner) this.#agent.types.reclaim?.(wholeTypeOf(type), 'client')
+    registerPlaceholder(this.#agent, wholeTypeOf(type))
   }
 
   require(peer: AgentId, type: string): void {

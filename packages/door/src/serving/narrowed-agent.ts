@@ -99,7 +99,7 @@ export class NarrowedAgent {
   /** Begins messages of one type to one peer, which are sent together. Send them in the same turn. */
   batch(to: string, type: string): { add(payload: Uint8Array): void; send(): Promise<void> } {
     const target = this.#checks.target(to)
-    this.#checks.useType(type)
+    this.#checks.requireType(type)
     const values: unknown[] = []
     return {
       add: (payload) => void values.push(payloadValue(this.#agent, type, payload)),
@@ -155,7 +155,6 @@ export class NarrowedAgent {
 
   async publish(topic: string, parcel: Parcel, options: PublishOptions): Promise<PublishOutcome> {
     const { type, payload } = parcel
-    this.#checks.reclaim(type)
     this.#checks.requirePublication(topic, type)
     const value = payloadValue(this.#agent, type, payload) as Uint8Array
     const isFor = this.#rights.limitsPeers ? this.#rights.allowsPeer : undefined
@@ -168,7 +167,6 @@ export class NarrowedAgent {
     { type, payload }: Parcel,
     isNeeded: boolean,
   ): Promise<number> {
-    this.#checks.reclaim(type)
     this.#checks.requirePublication(topic, type)
     if (this.#rights.limitsPeers) throw forbidden('publish to the whole mesh')
     const value = payloadValue(this.#agent, type, payload)
@@ -184,7 +182,6 @@ export class NarrowedAgent {
     type: string,
     { topic, balance, key, path }: RequestOptions,
   ): void {
-    this.#checks.reclaim(type)
     if (topic === undefined) {
       if ((balance ?? key) !== undefined) throw misuse('the options balance and key need a topic')
     } else if (path !== undefined) throw misuse('a request to a topic takes no path')
@@ -254,7 +251,6 @@ export class NarrowedAgent {
       readonly onGap?: ((gap: TopicGap, source: Permitted) => unknown) | undefined
     } = {},
   ): Channel & { readonly ready?: Promise<void> } {
-    if (serves !== undefined) this.#checks.reclaim(serves)
     const check = () => this.#checks.requirePublication(pattern, serves ?? plainType)
     check()
     if (serves !== undefined) {
@@ -296,7 +292,7 @@ export class NarrowedAgent {
   ): Channel & { next(signal?: AbortSignal): Promise<ArrivedMail | undefined> } {
     const check = () => {
       if (types === undefined) this.#checks.requireWhole('read mail of all types; name some')
-      else for (const type of types) this.#checks.useType(type)
+      else for (const type of types) this.#checks.requireType(type)
     }
     check()
     this.#agent.mail.box.requireUndamaged()

@@ -7,7 +7,7 @@ import { containedFault, type Gate, type SecurityLog, type Verdict } from '@myel
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
 import type { MessageRun } from '@myelin/session/bulk'
-import { isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
+import { featureTypeProblem, isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
 import { isPieceType, withoutTextMark } from '@myelin/wire/values'
 import type { Drain } from '../drain.ts'
 import {
@@ -110,13 +110,13 @@ export class Dispatcher {
     if (type === anyType) return this.#handleLast(handler)
     const handlers = isPieceType(type) ? this.#pieceHandlers : this.#handlers
     if (handlers === this.#handlers) this.#requireFree(type)
-    else if (handlers.has(type)) throw exists(type)
+    else if (handlers.has(type)) throw exists(type, this.#parts.types)
     handlers.set(type, handler)
     return { [Symbol.dispose]: () => void handlers.delete(type) }
   }
 
   #handleLast(handler: Handler<unknown>): Disposable {
-    if (this.#lastHandler !== undefined) throw exists(anyType)
+    if (this.#lastHandler !== undefined) throw exists(anyType, this.#parts.types)
     this.#lastHandler = handler
     return {
       [Symbol.dispose]: () => {
@@ -126,8 +126,7 @@ export class Dispatcher {
   }
 
   handleStream(type: string, handler: StreamHandler): Disposable {
-    if (this.#streamHandlers.has(type)) this.#parts.types.reclaim?.(type)
-    if (this.#streamHandlers.has(type)) throw exists(type)
+    if (this.#streamHandlers.has(type)) throw exists(type, this.#parts.types)
     if (this.#streamHandlers.size >= handledTypesMax) throw full()
     this.#streamHandlers.set(type, handler)
     return { [Symbol.dispose]: () => void this.#streamHandlers.delete(type) }
@@ -387,8 +386,7 @@ export class Dispatcher {
   }
 
   #requireFree(type: string): void {
-    if (this.#handlers.has(type)) this.#parts.types.reclaim?.(type)
-    if (this.#handlers.has(type) || this.#readers.has(type)) throw exists(type)
+    if (this.#handlers.has(type) || this.#readers.has(type)) throw exists(type, this.#parts.types)
     if (this.#handlers.size + this.#readers.size >= handledTypesMax) throw full()
   }
 
@@ -408,12 +406,11 @@ export class Dispatcher {
   }
 }
 
-function exists(type: string): FabricError {
-  return new FabricError(
-    'FABRIC_HANDLER_EXISTS',
-    `"${type}" has a handler already; dispose that handler first`,
-    { kind: 'usage' },
-  )
+function exists(type: string, types: MessageTypes): FabricError {
+  const message = isFeatureType(types, type)
+    ? featureTypeProblem(type)
+    : `"${type}" has a handler already; dispose that handler first`
+  return new FabricError('FABRIC_HANDLER_EXISTS', message, { kind: 'usage' })
 }
 
 function full(): FabricError {

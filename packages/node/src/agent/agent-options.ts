@@ -1,7 +1,6 @@
 // Turns the options of `createAgent` into a validated configuration, and handles what programs pass
 // as text instead of files.
 
-import { isDeepStrictEqual } from 'node:util'
 import { custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { NodeError } from '@myelin/feature'
@@ -9,9 +8,8 @@ import { parseAgentId } from '@myelin/identity'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'
 import { describeFault } from '../configuration/config-faults.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { loadConfiguration, mergeConfiguration } from '../configuration/configuration.ts'
+import { loadConfiguration } from '../configuration/configuration.ts'
 import { codeOptions } from '../configuration/declared-settings.ts'
-import { declaresSetting, laterSettings } from '../features/later-names.ts'
 import type { Start } from '../requirements/start-options.ts'
 import type { TlsMaterial } from './agent-transports.ts'
 import type { CreateAgentOptions, TrustedPeer } from './create-options.ts'
@@ -68,10 +66,7 @@ export function configurationOf(options: CreateAgentOptions): {
   readonly certificateMaterial: CertificateMaterial
   readonly meshKey: string | undefined
 } {
-  const isOwn = (name: string) =>
-    Array.isArray(options.features) && declaresSetting(options.features, name)
-  const optionNames = codeOptions.filter((name) => !(laterSettings.includes(name) && isOwn(name)))
-  const given: CodeOptions = Object.fromEntries(optionNames.map((name) => [name, options[name]]))
+  const given: CodeOptions = Object.fromEntries(codeOptions.map((name) => [name, options[name]]))
   checkOptions('createAgent', given, codeRules)
   checkOptions(
     'createAgent',
@@ -87,9 +82,7 @@ export function configurationOf(options: CreateAgentOptions): {
     checkOptions('an entry of trust', { ...peer, agent: peer.agent ?? '' }, trustedRules)
   }
   const { features, mesh = {}, tls = {}, certificates = {} } = options
-  const isSetting = ([name, value]: [string, unknown]) =>
-    !optionNames.some((option) => option === name) &&
-    !(isOwn(name) && isBuiltInDefault(name, value))
+  const isSetting = ([name]: [string, unknown]) => !codeOptions.some((option) => option === name)
   const code = Object.fromEntries(Object.entries(options).filter(isSetting))
   const { key, cert, ca, ...settings } = tls
   const { chain, key: certificateKey, anchors, ...rules } = certificates
@@ -111,9 +104,4 @@ export function configurationOf(options: CreateAgentOptions): {
   }
   const certificateMaterial = { chain, key: certificateKey, anchors }
   return { configuration: loaded.value, material, certificateMaterial, meshKey }
-}
-
-/** A configuration that was loaded without the program's features has these under the names that they take. */
-function isBuiltInDefault(name: string, value: unknown): boolean {
-  return isDeepStrictEqual(value, Reflect.get(mergeConfiguration({}).value, name))
 }

@@ -3,7 +3,7 @@
 // next start, because firewall rules and join tokens name that.
 
 import { describeError, type Logger, type Store, utf8Decode, utf8Encode } from '@myelin/base'
-import type { AnyFeature, HealthLine } from '@myelin/feature'
+import type { HealthLine } from '@myelin/feature'
 import { TransportError } from '@myelin/transport'
 import { listenOnAll } from './own-listeners.ts'
 
@@ -13,25 +13,19 @@ export interface KeptPortParts {
   /** Whether another port stands in also for one that the address names. */
   readonly movesNamedPorts: boolean
   readonly store: Store
-  /** One of them may have a file of the usual name. */
-  readonly features?: readonly AnyFeature[]
   readonly logger: Logger
 }
 
 /** By the address in the settings: the usual port, and the one that last stood in for it. */
 type Ports = Record<string, readonly number[]>
 
-const usualName = 'ports.json'
+const fileName = 'ports.json'
 /** The port of plain UDP is told in each session, so it may change. */
 const portForm = /(?<=^\/ip[46]\/[^/]+\/tcp\/)\d+|(?<=^\/ip[46]\/[^/]+\/udp\/)\d+(?=\/quic-v1)/
 
 /** Returns a warning for each address at which peers will not find the agent. */
 export async function listenOnKeptPorts(parts: KeptPortParts): Promise<HealthLine[]> {
-  const { agent, addresses, store, logger, features = [] } = parts
-  const isTaken = features.some(({ stores }) =>
-    stores?.some(({ path }) => path.toLowerCase().split('/')[0] === usualName),
-  )
-  const fileName = isTaken ? `myelin-${usualName}` : usualName
+  const { agent, addresses, store, logger } = parts
   const before = readPorts(await store.get(fileName))
   const after = { ...before }
   const lines: HealthLine[] = []

@@ -59,7 +59,6 @@ export async function startAgent(parts: StartParts): Promise<void> {
       logger,
       agent,
       movesNamedPorts,
-      features: agent.features.features,
       store: home.store,
     })
   } else await listenOnAll({ addresses, listen: (address) => agent.listen(address) })

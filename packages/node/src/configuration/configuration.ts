@@ -9,12 +9,11 @@ import type { AnyFeature } from '@myelin/feature'
 import { type Group, quote } from '@myelin/feature'
 import { isOnlyBehindSite } from '@myelin/transport/hidden-address'
 import { featureList } from '../features/feature-list.ts'
-import { declaresSetting } from '../features/later-names.ts'
 import { type ConfigurationFault, FaultList, type Origin } from './config-faults.ts'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { checkValue, checkWrittenValue, type Verdict } from './config-values.ts'
 import { type DeclaredSettings, declaredSettings } from './declared-settings.ts'
-import { isDefault, noteDefaults, withForeignProxy } from './defaults.ts'
+import { isDefault, noteDefaults } from './defaults.ts'
 import { fipsDefaults } from './fips-rules.ts'
 import { suggestionsMax } from './limits.ts'
 
@@ -150,7 +149,6 @@ export function mergeConfiguration(sources: ConfigurationSources): {
     const unset = Object.keys(value[name]).filter((key) => !draft.explicit.has(`${name}.${key}`))
     noteDefaults(value[name], unset)
   }
-  if (declaresSetting(sources.features ?? [], 'proxy')) withForeignProxy.add(value)
   const provenance = { value, origins: draft.origins, files: sources.files ?? [] }
   for (const group of Object.values(value))
     if (isPlainObject(group)) provenances.set(group, provenance)

@@ -9,8 +9,7 @@ import {
   type Setting,
 } from '@myelin/feature'
 import { featureFault } from '../features/declaration-check.ts'
-import { builtInFeatures } from '../features/feature-list.ts'
-import { declaresSetting, isBuiltIn, laterSettings } from '../features/later-names.ts'
+import { builtInFeatures, isBuiltIn } from '../features/feature-list.ts'
 import { type Configuration, ownRelations, ownSettings } from './config-settings.ts'
 import { checkValue } from './config-values.ts'
 import { fipsRelations } from './fips-rules.ts'
@@ -56,9 +55,7 @@ export function declaredSettings(features = builtInFeatures): DeclaredSettings {
 
 function declare(features: readonly AnyFeature[]): DeclaredSettings {
   const members: Record<string, Setting | Group> = { ...ownSettings }
-  for (const name of laterSettings) if (declaresSetting(features, name)) delete members[name]
-  const isOption = (name: string) =>
-    codeOptions.some((option) => option === name) && !laterSettings.includes(name)
+  const isOption = (name: string) => codeOptions.some((option) => option === name)
   for (const feature of features)
     for (const [name, declared] of Object.entries<Setting | Group>(feature.settings ?? {})) {
       if (name in members || isOption(name))

@@ -19,6 +19,3 @@ export function explicitValue<Group extends object, Name extends keyof Group & s
 ): Group[Name] | undefined {
   return isDefault(group, name) ? undefined : group[name]
 }
-
-/** Configurations in which `proxy` is a setting of the program's own feature. The agent uses its defaults then. */
-export const withForeignProxy: WeakSet<object> = new WeakSet()

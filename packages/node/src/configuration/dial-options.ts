@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs'
 import { NodeError } from '@myelin/feature'
 import type { TcpOptions } from '@myelin/transport'
 import type { ProxyOptions } from '@myelin/transport/proxy'
-import { withForeignProxy } from './defaults.ts'
 
 /** TCP repeats its first packet after 1, 3, 7 and 15 s, so a dial outlasts a stall of 10 s. */
 const dialMsMin = 17_000
@@ -19,7 +18,7 @@ export function dialOptions(
   settings: DialSettings,
 ): Required<Pick<TcpOptions, 'proxy' | 'dialTimeoutMs'>> {
   const { proxy, session } = settings
-  const { passwordFile, ...rest } = { ...(withForeignProxy.has(settings) ? undefined : proxy) }
+  const { passwordFile, ...rest } = { ...proxy }
   return {
     proxy: { ...rest, password: passwordFile && followPassword(passwordFile) },
     dialTimeoutMs: Math.max(dialMsMin, session?.handshakeTimeoutMs ?? 0),

@@ -7,12 +7,10 @@ import { isDeepStrictEqual } from 'node:util'
 import { tlsSuites } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
-import { withForeignProxy } from './defaults.ts'
 import { followPassword } from './dial-options.ts'
 
 export function httpRules(configuration: Configuration | PartialConfiguration): HttpRules {
-  const own = withForeignProxy.has(configuration) ? undefined : configuration.proxy
-  const { passwordFile, ...proxy } = { ...own }
+  const { passwordFile, ...proxy } = { ...configuration.proxy }
   let followed: (() => string) | undefined
   const password =
     passwordFile &&

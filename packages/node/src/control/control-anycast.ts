@@ -10,13 +10,13 @@ import type { OwnMethods } from './own-methods.ts'
 import { PeerNames } from './peer-names.ts'
 
 export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>, CallParts> = {
-  anycast: async (call, { agent, signal, isOwner }) => {
+  anycast: async (call, { agent, signal }) => {
     const { topic, type, balance, key, isRepeatable, timeoutMs } = call
     const options = { balance, key, isRepeatable, timeoutMs, signal }
     const answer = await requireMesh(commandMembers(agent)).anycast(
       topic,
       type,
-      payloadOf(agent, call, isOwner).value,
+      payloadOf(agent, call).value,
       options,
     )
     return describeAnswer(answer, { agent })

@@ -153,7 +153,6 @@ export class ControlListeners {
   }
 
   #open(types: readonly string[], signal: AbortSignal): void {
-    for (const type of types) this.#agent.types.reclaim?.(type, 'client')
     const taken = types.find((type) => isFeatureType(this.#agent.types, type))
     if (taken !== undefined) throw parameterFault(featureTypeProblem(taken))
     for (const type of types) registerBytes(this.#agent, type)

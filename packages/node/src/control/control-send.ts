@@ -138,9 +138,7 @@ function isUnhandled(error: unknown): boolean {
 export function payloadOf(
   agent: NodeAgent,
   { type, payload, isCustom = false }: Omit<ControlMessage, 'to'>,
-  isOwner = true,
 ): Payload {
-  if (isOwner) agent.types.reclaim?.(type, 'client')
   if (isFeatureType(agent.types, type)) throw parameterFault(featureTypeProblem(type))
   const bytes = base64urlDecode(payload)
   if (bytes === undefined) throw parameterFault('payload is not base64url')

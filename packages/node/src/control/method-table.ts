@@ -13,8 +13,7 @@ import { controlOf } from '@myelin/feature/methods'
 import { isDefault } from '../configuration/defaults.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
-import { builtInFeatures, refuseIfOffInFipsMode } from '../features/feature-list.ts'
-import { isBuiltIn, laterMethods } from '../features/later-names.ts'
+import { refuseIfOffInFipsMode } from '../features/feature-list.ts'
 import { within } from './control-deadline.ts'
 import { checkParams, unknownMethod } from './control-lines.ts'
 import { ownCalls } from './control-methods.ts'
@@ -46,42 +45,33 @@ const flowCalls: MethodCalls<FlowMethods, CallParts & { readonly flows: FlowPage
 /** The methods by which a connection follows others. */
 export const flowMethods: MethodTable = new Map(methodsOf(flowSchemas, flowCalls, (parts) => parts))
 
-/** A program's method replaces that of a built-in feature. Throws `NODE_FEATURE` for other names that are taken. */
+/** Throws `NODE_FEATURE` for a name that is taken. */
 export async function loadMethods(features: readonly AnyFeature[]): Promise<MethodTable> {
   const table = new Map(
     methodsOf(controlOf(ownMethods, ownCalls).schemas, ownCalls, (parts) => parts),
   )
   const controls = await Promise.all(features.map((feature) => feature.control?.()))
-  const replaceable = new Set(laterMethods)
   for (const [at, feature] of features.entries()) {
     const { schemas = {}, calls = {} } = controls[at] ?? {}
     for (const [name, method] of methodsOf(schemas, calls, callOf.bind(undefined, feature))) {
-      const isReplacing = !isBuiltIn(feature) && replaceable.delete(name)
-      if ((table.has(name) && !isReplacing) || flowMethods.has(name))
+      if (table.has(name) || flowMethods.has(name))
         throw featureFault(
           `the feature "${feature.name}" has the control method "${name}", which an agent has already`,
         )
       table.set(name, method)
-      if (isBuiltIn(feature)) replaceable.add(name)
     }
   }
   return table
 }
 
-/**
- * Checks and runs one call in this process. Rejects with the error of the method. With `isBuiltIn`,
- * a method of the program that has the same name is passed over.
- */
+/** Checks and runs one call in this process. Rejects with the error of the method. */
 export async function callControlMethod<Name extends ControlMethod>(
   name: Name,
   params: ControlMethods[Name]['params'],
-  { isBuiltIn = false, ...parts }: CallParts & { readonly isBuiltIn?: boolean },
+  parts: CallParts,
 ): Promise<ControlMethods[Name]['result']> {
-  const features = isBuiltIn ? builtInFeatures : runnerOf(parts.agent).features
-  const mayBeReplaced = features !== builtInFeatures && laterMethods.includes(name)
-  const table = await tableOf(
-    Object.hasOwn(ownCalls, name) && !mayBeReplaced ? noFeatures : features,
-  )
+  const { features } = runnerOf(parts.agent)
+  const table = await tableOf(Object.hasOwn(ownCalls, name) ? noFeatures : features)
   const method = table.get(name)
   const problem = method
     ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
@@ -127,11 +117,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     timeoutMs: agent.configuration.request.timeoutMs,
     isTimeoutSet: !isDefault(agent.configuration.request, 'timeoutMs'),
     callMethod: (name, its) =>
-      callControlMethod(name as ControlMethod, its, {
-        ...parts,
-        values: undefined,
-        isBuiltIn: isBuiltIn(feature),
-      }),
+      callControlMethod(name as ControlMethod, its, { ...parts, values: undefined }),
     within: (limit, work) => within(parts, limit, work),
     peers: {
       target: (written) => targetOf(agent, written),

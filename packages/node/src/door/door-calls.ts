@@ -106,7 +106,7 @@ function permit(
     const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
     return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
   }
-  const parts = { agent, clock, connection, values, nameOf, isBuiltIn: source !== 'program' }
+  const parts = { agent, clock, connection, values, nameOf }
   return {
     check,
     run: (signal) =>

@@ -3,8 +3,7 @@
 import { doorMethods } from '@myelin/door'
 import type { AnyFeature, DoorCaller, DoorTerms } from '@myelin/feature'
 import { sharedMethods } from '../control/own-methods.ts'
-import { builtInFeatures } from '../features/feature-list.ts'
-import { isBuiltIn, laterMethods } from '../features/later-names.ts'
+import { builtInFeatures, isBuiltIn } from '../features/feature-list.ts'
 
 export interface DoorOffer extends DoorTerms {
   readonly method: string
@@ -44,11 +43,8 @@ function loadBuiltInOffers(): Promise<DoorOffers> {
 function offersWithoutLoading(features: readonly AnyFeature[]): DoorOffers {
   const known = firstOffers.get(features)
   if (known !== undefined) return known
-  const ofPrograms = new Map(features.filter((one) => !isBuiltIn(one)).flatMap(offersOfProgram))
-  // A feature of the program may have had a name first.
-  const own = offersOf(sharedMethods, 'own').filter(
-    ([name]) => !ofPrograms.has(name) || !laterMethods.includes(name),
-  )
+  const ofPrograms = features.filter((one) => !isBuiltIn(one)).flatMap(offersOfProgram)
+  const own = offersOf(sharedMethods, 'own')
   const offers = new Map([...offersOf(doorMethods, 'door'), ...ofPrograms, ...own])
   firstOffers.set(features, offers)
   return offers

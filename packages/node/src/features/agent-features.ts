@@ -19,7 +19,6 @@ import type { StreamTransport } from '@myelin/transport'
 import { isFeatureType, keepTypesForFeatures } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
 import { isOffInFipsMode } from './feature-list.ts'
-import { isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
 
@@ -92,25 +91,12 @@ export class FeatureRunner implements AgentFeatures {
     for (const slot of this.#slots) await slot.attach()
     for (const { attached } of this.#slots)
       if (attached.hides) hiding.sources.push((peer) => attached.hides?.(peer) === true)
-    const rank = ({ feature }: Slot) => Number(isLaterBuiltIn(feature))
-    for (const { attached, feature } of this.#slots.toSorted((a, b) => rank(a) - rank(b))) {
+    for (const { attached, feature } of this.#slots) {
       addMembers(agent, attached.members ?? {}, feature)
       addMembers(agent.network, attached.network ?? {}, feature)
       addMembers(agent.topics, attached.topics ?? {}, feature)
     }
     for (const type of names) mailbox.limitHandler(type, undefined)
-    types.reclaim = (type, by) => this.#reclaim(type, by === 'client')
-  }
-
-  /** Clients could never use the types of the first features, so they get only those of later ones. */
-  #reclaim(type: string, isClient: boolean): void {
-    const { types } = this.#host.fabric
-    if (!isFeatureType(types, type)) return
-    const mayRelease = isClient ? isLaterBuiltIn : isBuiltIn
-    const slot = this.#slots.find(({ feature }) => typeNamesOf(feature).includes(type))
-    if (slot === undefined || !mayRelease(slot.feature) || !slot.releaseType(type)) return
-    const isKept = (name: string) => name !== type && isFeatureType(types, name)
-    keepTypesForFeatures(types, this.features.flatMap(typeNamesOf).filter(isKept))
   }
 
   /** Adds their members to an `AgentFabric`. Those of a subclass stay. */
@@ -235,7 +221,7 @@ export class FeatureRunner implements AgentFeatures {
   }
 
   slotOf(feature: AnyFeature): Slot {
-    const slot = this.#slots.find((one) => originalOf(one.feature) === originalOf(feature))
+    const slot = this.#slots.find((one) => one.feature === feature)
     if (slot !== undefined) return slot
     const mend = 'pass it to createAgent in "features"'
     throw featureFault(`this agent does not have the feature "${feature?.name}"; ${mend}`)
@@ -254,11 +240,11 @@ function requireFreeTypes(feature: AnyFeature, types: Agent['types']): void {
 function addMembers(to: object, members: object, feature: AnyFeature): void {
   for (const member of Reflect.ownKeys(members)) {
     const added = Object.getOwnPropertyDescriptor(members, member) as PropertyDescriptor
-    if (!(member in to)) Object.defineProperty(to, member, added)
-    else if (!isLaterBuiltIn(feature))
+    if (member in to)
       throw featureFault(
         `the feature "${feature.name}" adds the member "${String(member)}", which an agent has already`,
       )
+    Object.defineProperty(to, member, added)
   }
 }
 

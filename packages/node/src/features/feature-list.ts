@@ -5,12 +5,11 @@ import { getFips } from 'node:crypto'
 import type { AnyFeature, FeatureStore } from '@myelin/feature'
 import * as builtIn from '../features.ts'
 import { featureFault, requireComplete } from './declaration-check.ts'
-import { isBuiltIn, isLaterBuiltIn } from './later-names.ts'
-import { givingWay, sharedBy } from './name-conflicts.ts'
+import { sharedBy } from './name-conflicts.ts'
 
 /** What belongs to the agent itself. */
 export const ownStores: RegExp =
-  /^(?:myelin-(?:(?:format|requirements|topics)\.json|certificate-\w+|\w+-token)|(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|revocation-lists|restore-holds|restored-settings|tpm)(?:$|\/)/i
+  /^(?:myelin-(?:(?:format|requirements|topics)\.json|certificate-\w+|\w+-token)|(?:agent|static|mail|mesh)\.key|(?:backup|certificate|dark|files-in-use|join-tokens|peers|ports|restore-todo|revoked-agents|trust)\.json|home\.db.*|.*\.(?:sock|lock|tmp)|mail|audit|audit-(?:anchor|origin)|keys|peer-certificates|peer-hybrid-keys|replace-static-key|revocation-lists|restore-holds|restored-settings|tpm)(?:$|\/)/i
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
 
 /** The built-in features that have run under a FIPS provider. The mode refuses all others. */
@@ -18,13 +17,15 @@ const fipsFeatures: readonly string[] = ['claims', 'cluster', 'jobs', 'vault']
 
 export const builtInFeatures: readonly AnyFeature[] = inOrder(Object.values(builtIn))
 
+export function isBuiltIn(feature: AnyFeature): boolean {
+  return builtInFeatures.includes(feature)
+}
+
 /** Throws `NODE_FEATURE` for a declaration that is invalid, or that takes what another has. */
 export function featureList(own: readonly AnyFeature[] = []): readonly AnyFeature[] {
   if (!Array.isArray(own)) throw featureFault('features must be a list')
   if (own.length === 0) return builtInFeatures
-  const all = inOrder([...builtInFeatures, ...own])
-  const added = all.filter((one) => !isBuiltIn(one))
-  const features = all.map((one) => (isLaterBuiltIn(one) ? givingWay(one, added) : one))
+  const features = inOrder([...builtInFeatures, ...own])
   requireApart(features)
   return features
 }

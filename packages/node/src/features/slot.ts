@@ -21,10 +21,8 @@ import {
 import { createdEnding, databaseEndings, lockBeside } from '@myelin/storage'
 import type { MessageType } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
-import { fipsFault, isOffInFipsMode } from './feature-list.ts'
+import { fipsFault, isBuiltIn, isOffInFipsMode } from './feature-list.ts'
 import { FeatureMessages } from './feature-messages.ts'
-import { displaced, isBuiltIn, isLaterBuiltIn, originalOf } from './later-names.ts'
-import { typeNamesOf } from './name-conflicts.ts'
 
 /** The host without what differs from feature to feature. */
 export interface SharedHost extends Omit<FeatureHost, 'handle'> {
@@ -51,20 +49,14 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
   /** Why the last attempt to open has failed. */
   #failure: string | undefined
   #isClosed = false
-  readonly #handlers = new Map<string, Disposable>()
-  /** Whether anything but the message of a peer has opened it. */
-  #isInUse = false
-  /** The name that the program has taken from it. It is off then. */
-  #taken: string | undefined
 
   constructor(feature: AnyFeature, shared: SharedHost, slotOf: (feature: AnyFeature) => Slot) {
     this.feature = feature
-    this.#taken = displaced.get(feature)?.taken
     const isOpen = () => this.running !== undefined && !this.#isClosed
     this.#messages = new FeatureMessages({
       name: feature.name,
       isOpen,
-      open: () => (this.#isClosed ? this.openAnew() : this.#openOnce()),
+      open: () => this.openAnew(),
     })
     this.host = {
       ...shared,
@@ -83,28 +75,9 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
       if (typeof type === 'string') registerBytes(fabric, name)
       else fabric.types.register(('load' in type ? await type.load() : type) as MessageType)
       this.#messages.declare(name)
-      this.#handlers.set(
-        name,
-        fabric.handle(name, (message) => this.#messages.receive(message)),
-      )
+      fabric.handle(name, (message) => this.#messages.receive(message))
     }
     this.attached = (await this.feature.attach?.(this.host as never, this)) ?? {}
-    for (const type of originalOf(this.feature).reservedTypes ?? [])
-      if (!typeNamesOf(this.feature).includes(type)) this.attached.releaseType?.(type)
-  }
-
-  /** Leaves one of its types to the program, which turns the feature off. False if it is in use. */
-  releaseType(type: string): boolean {
-    const canRelease =
-      this.#handlers.has(type) || this.attached.releaseType || isLaterBuiltIn(this.feature)
-    if (this.#isInUse || !canRelease) return false
-    this.#taken ??= `the message type "${type}"`
-    this.running = undefined
-    this.#handlers.get(type)?.[Symbol.dispose]()
-    this.attached.releaseType?.(type)
-    this.host.fabric.types.unregister(type)
-    this.host.logger.log('warn', 'feature-off', { feature: this.feature.name, type })
-    return true
   }
 
   /** Waits for a feature that is configured. One that only has stored state opens in the background. */
@@ -119,23 +92,13 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
   }
 
   open(): Promise<FeatureDuties> {
-    this.#isInUse ||= this.#taken === undefined
-    return this.#openOnce()
-  }
-
-  #openOnce(): Promise<FeatureDuties> {
     // This is no failure of the feature, or any peer that asks for it could spoil the agent's health.
     if (isOffInFipsMode(this.feature)) return Promise.reject(fipsFault(this.feature))
-    if (this.#taken !== undefined) {
-      const off = `the built-in feature "${originalOf(this.feature).name}" is off`
-      const why = `your program uses ${this.#taken}; rename yours to have both`
-      return Promise.reject(featureFault(`${off}, because ${why}`))
-    }
     if (this.#ending !== undefined) return this.#ending.catch(() => {}).then(() => this.open())
     this.#opening ??= this.#open().then(
       (running) => {
         this.#failure = undefined
-        if (this.#taken === undefined) this.running = running
+        this.running = running
         return running
       },
       (error) => {
@@ -153,8 +116,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
   }
 
   async openIfUsed(): Promise<FeatureDuties | undefined> {
-    const isOpening = this.#opening !== undefined && this.#taken === undefined
-    const isUsed = isOpening || (await this.#hasStoredState())
+    const isUsed = this.#opening !== undefined || (await this.#hasStoredState())
     return isUsed ? await this.open() : undefined
   }
 

@@ -6,7 +6,6 @@ import { type AnyFeature, expandHome, NodeError } from '@myelin/feature'
 import { describeFault } from '../configuration/config-faults.ts'
 import { provenanceOf } from '../configuration/configuration.ts'
 import { withSettings } from '../configuration/setting-paths.ts'
-import { declaresSetting } from '../features/later-names.ts'
 import { HomeRequirements } from './home-requirements.ts'
 import { isRequirement, lastingSettings } from './requirement-list.ts'
 import { describeSource, forgetCommand, isOwnHome, type Requirements } from './settings-record.ts'
@@ -35,15 +34,10 @@ export async function withRequirements<Options extends StartOptions>(
 ): Promise<Start<Options>> {
   const home = expandHome(options.home as string)
   const all = await HomeRequirements.read(home)
-  const features = Array.isArray(options.features) ? options.features : []
-  // A feature of the program may have the name of a later group of settings.
-  const isOurs = (path: string): boolean => !declaresSetting(features, path.split('.')[0] as string)
-  const ours = (some: Requirements): Requirements =>
-    new Map([...some].filter(([path]) => isOurs(path)))
-  const stated = ours(statedIn(home, options))
-  const inherited = ours(all.inheritedBy(stated))
+  const stated = statedIn(home, options)
+  const inherited = all.inheritedBy(stated)
   const remembered = new Map([...all.remembered].filter(([path]) => inherited.has(path)))
-  const [fault] = isOwnHome(home) ? all.faults.filter(({ path }) => isOurs(path)) : []
+  const [fault] = isOwnHome(home) ? all.faults : []
   const unmet = fault
     ? `the settings of the agent in ${home} have an error: ${describeFault(fault)}`
     : unmetOf(home, remembered)

@@ -1,7 +1,10 @@
 // The message and stream types of an agent's own features. Many features register theirs only when
 // they are first used, so the registry cannot tell which names are free.
 
-import type { MessageTypes } from './message-types.ts'
+
+interface Registry {
+  get(name: string): unknown
+}
 
 /** Those of the parts that every agent has. */
 export const ownTypes: ReadonlySet<string> = new Set([
@@ -27,14 +30,14 @@ export const ownTypes: ReadonlySet<string> = new Set([
 const declared = new WeakMap<object, ReadonlySet<string>>()
 
 export function keepTypesForFeatures(
-  registry: Pick<MessageTypes, 'get'>,
+  registry: Registry,
   types: readonly string[],
 ): void {
   declared.set(registry, new Set(types))
 }
 
 /** Programs at the door, the control socket or a bridge can neither send nor receive such a type. */
-export function isFeatureType(registry: Pick<MessageTypes, 'get'>, type: string): boolean {
+export function isFeatureType(registry: Registry, type: string): boolean {
   return ownTypes.has(type) || declared.get(registry)?.has(type) === true
 }
 

@@ -10,6 +10,7 @@ import {
   messageTypeNameBytesMax,
   messageTypesMaxDefault,
 } from '../limits.ts'
+import { featureTypeProblem, isFeatureType } from './feature-types.ts'
 import { internalTypes } from './internal-types.ts'
 import { isMessageTypeName } from './message-name.ts'
 import { isPieceType, wholeTypeOf } from './piece-types.ts'
@@ -63,12 +64,6 @@ export class MessageTypes {
    * type.
    */
   revision = 0
-  /**
-   * Asks an unused built-in feature to leave the name of a type to the program, which runs in this
-   * process or is a `client` in another one.
-   * @internal
-   */
-  reclaim: ((name: string, by?: 'client') => void) | undefined
 
   constructor(options: MessageTypesOptions = {}) {
     const { fixed = [], defaults = [], typesMax = messageTypesMaxDefault } = options
@@ -144,7 +139,8 @@ export class MessageTypes {
         `"${name}" is reserved for the library; use another name`,
       )
     }
-    if (this.#byName.has(name)) this.reclaim?.(name)
+    if (this.#byName.has(name) && isFeatureType(this, name))
+      throw new WireError('WIRE_TYPE_DUPLICATE', featureTypeProblem(name))
     if (this.#byName.has(name) || (id !== undefined && this.#byId.has(id))) {
       const mend = 'unregister the other type, or use another name and id'
       throw new WireError(

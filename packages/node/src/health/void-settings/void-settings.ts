@@ -10,7 +10,6 @@ import { rulesOf } from '../../admission/access-rules.ts'
 import { readPolicyFile } from '../../admission/policy-file.ts'
 import { heldCertificateName } from '../../certificates/agent-certificates.ts'
 import type { Configuration } from '../../configuration/config-settings.ts'
-import { declaresSetting } from '../../features/later-names.ts'
 import { voidByWiderRoles } from './attested-roles.ts'
 import { coreDependencies } from './dependent-settings.ts'
 import { featureDependencies } from './feature-dependencies.ts'
@@ -127,12 +126,9 @@ async function restingFacts(
 }
 
 async function findVoidSettings(facts: SettingFacts): Promise<VoidSetting[]> {
-  const { configuration, options } = facts
-  // A feature of the program may have the name of a later group of settings.
-  const isOurs = (path: string): boolean =>
-    !declaresSetting(options.features ?? [], path.split('.')[0] as string)
+  const { configuration } = facts
   const dependent = dependencies.flatMap((one) => {
-    const settings = changedSettings(configuration, one.settings.filter(isOurs))
+    const settings = changedSettings(configuration, one.settings)
     return settings.length > 0 && one.isVoid(configuration, facts) ? { ...one, settings } : []
   })
   const found = [...facts.ofStoredKeys, ...dependent, ...voidByOptions(facts)]
