@@ -137,9 +137,7 @@ async function withMyelin(open: AsyncDisposableStack): Promise<Program> {
     const all = Array.from({ length: Number(Buffer.from(payload)) }, () => bytes)
     agent.sendMany(from, 'flood', all).catch(console.error)
   })
-  const program = open.use(
-    new Program(['myelin', await agent.issueJoinToken({ roles: ['member'] })]),
-  )
+  const program = open.use(new Program(['myelin', await agent.invite({ roles: ['member'] })]))
   await program.greeting
   return program
 }

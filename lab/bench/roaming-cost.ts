@@ -31,7 +31,7 @@ async function costOf(roaming: boolean): Promise<number[]> {
     for await (const _ of stream);
     stream.finish()
   })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const bulkUs = await microsecondsOf(async () => {
     const stream = await bob.stream(alice.id, 'data')
     for (let i = 0; i < chunks; i += 1) if (!stream.write(chunk)) await stream.drained()

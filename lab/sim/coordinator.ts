@@ -76,7 +76,7 @@ class Run {
         this.#noteHolders(event)
       },
     })
-    this.#agent.watchPeers((event) => {
+    this.#agent.sessions.watch((event) => {
       if (event.kind === 'disconnected') this.#watch.sessionEnded('chief', event.code)
     })
     this.#agent.handle('status-update', ({ payload, from }) => {
@@ -199,7 +199,7 @@ class Run {
     const worker = await createAgent({ name, session, clock, random, store, transports })
     if (isFirst) await this.#join(worker)
     else if (worker.trust.get(this.#agent.id) === undefined) return
-    else worker.learn({ agent: this.#agent.id, addresses: ['/memory/chief.1'] })
+    else worker.sessions.learn({ agent: this.#agent.id, addresses: ['/memory/chief.1'] })
     const pace = simulation.random(`pace/${name}/${host.incarnation}`)
     void workLoop({
       agent: worker,
@@ -225,7 +225,7 @@ class Run {
   }
 
   async #join(worker: NodeAgent): Promise<void> {
-    const token = await this.#agent.issueJoinToken({ roles: ['member'] })
+    const token = await this.#agent.invite({ roles: ['member'] })
     for (let attempt = 0; ; attempt += 1) {
       try {
         await worker.join(token)

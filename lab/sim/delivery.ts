@@ -44,13 +44,13 @@ export const deliveryScenario: Scenario = {
     watch.check()
     check(simulation, alice, bob)
     if (!restarts) check(simulation, bob, alice)
-    const { duplicates } = bob.agent.deliveryCounts
+    const { duplicates } = bob.agent.stats().deliveries
     const facts = {
       acknowledged: count(alice, 'ok') + count(bob, 'ok'),
       failures: count(alice, 'FABRIC_HANDLER_FAILED') + count(bob, 'FABRIC_HANDLER_FAILED'),
       duplicates,
-      sessions: alice.agent.poolStats().created + bob.agent.poolStats().created,
-      replaced: bob.agent.poolStats().evicted.lifetime,
+      sessions: alice.agent.stats().sessions.created + bob.agent.stats().sessions.created,
+      replaced: bob.agent.stats().sessions.evicted.lifetime,
       restarts: bob.life - 1,
     }
     const closing = Promise.all([alice.agent.close(), bob.agent.close()])
@@ -62,11 +62,11 @@ export const deliveryScenario: Scenario = {
 async function meet(simulation: Simulation, watch: Watch): Promise<[Side, Side]> {
   const alice = await boot(simulation, 'alice', watch)
   const bob = await boot(simulation, 'bob', watch)
-  const token = await alice.agent.issueJoinToken()
+  const token = await alice.agent.invite()
   for (let attempt = 0; ; attempt += 1) {
     try {
       await bob.agent.join(token)
-      alice.agent.learn({ agent: bob.agent.id, addresses: ['/memory/bob.1'] })
+      alice.agent.sessions.learn({ agent: bob.agent.id, addresses: ['/memory/bob.1'] })
       return [alice, bob]
     } catch (error) {
       must(attempt < 20, `bob cannot join: ${error}`, simulation)
@@ -108,7 +108,7 @@ async function boot(simulation: Simulation, name: string, watch: Watch, old?: Si
         if (pace.chance(0.5)) return undefined
         return new Promise<void>((resolve) => void clock.setTimer(pace.exponential(300), resolve))
       })
-      agent.watchPeers((event) => {
+      agent.sessions.watch((event) => {
         simulation.trace.add(simulation.nowMs, name, event.kind)
         if (event.kind === 'disconnected') watch.sessionEnded(name, event.code)
       })
@@ -135,7 +135,7 @@ async function workload(simulation: Simulation, from: Side, to: Side): Promise<v
         from.settled.set(number, outcome)
       }),
     )
-    const { pending } = from.agent.deliveryCounts
+    const { pending } = from.agent.stats().deliveries
     must(pending <= outboxMessagesMax, `${pending} messages pend at ${from.name}`, simulation)
     if (random.chance(0.6))
       await new Promise<void>((resolve) => void clock.setTimer(random.exponential(400), resolve))
@@ -188,7 +188,7 @@ function check(simulation: Simulation, from: Side, to: Side): void {
     // Twice only across a restart of the receiver.
     must(times >= 1 && times <= to.life, `message ${number} handled ${times} times`, simulation)
   }
-  must(from.agent.deliveryCounts.pending === 0, `messages pend at ${from.name}`, simulation)
+  must(from.agent.stats().deliveries.pending === 0, `messages pend at ${from.name}`, simulation)
 }
 
 function count({ settled }: Side, outcome: string): number {

@@ -13,7 +13,7 @@ export const joiningScenario: Scenario = {
     const simulation = new Simulation({ seed, link: { delayMs: 2, jitterMs: 2 } })
     const random = simulation.random('faults')
     let door = await simulation.complete(boot(simulation, 'door'), patienceMs, 'the boot')
-    const token = await simulation.complete(door.issueJoinToken(), patienceMs, 'the token')
+    const token = await simulation.complete(door.invite(), patienceMs, 'the token')
     const entered: string[] = []
     let crashes = 0
     for (const name of ['first', 'second', 'third']) {

@@ -65,7 +65,7 @@ export const mailboxScenario: Scenario = {
       handled: alice.handled.length + bob.handled.length,
       lives: alice.life + bob.life - 2,
       hours,
-      duplicates: alice.agent.mailbox.stats.duplicates + bob.agent.mailbox.stats.duplicates,
+      duplicates: alice.agent.mail.box.stats.duplicates + bob.agent.mail.box.stats.duplicates,
     }
     const closing = Promise.all([alice.agent.close(), bob.agent.close()])
     await simulation.complete(closing, patienceMs, 'closing')
@@ -82,7 +82,7 @@ async function meet(simulation: Simulation, watch: Watch): Promise<[Side, Side]>
     }),
   )
   must(alice !== undefined && bob !== undefined, 'two boot', simulation)
-  const token = await alice.agent.issueJoinToken()
+  const token = await alice.agent.invite()
   for (let attempt = 0; ; attempt += 1) {
     try {
       await bob.agent.join(token)
@@ -124,7 +124,7 @@ async function boot(simulation: Simulation, side: Side, watch: Watch): Promise<S
           clock.setTimer(pace.exponential(300), () => resolve(end()))
         })
       })
-      agent.watchPeers((event) => {
+      agent.sessions.watch((event) => {
         if (event.kind === 'disconnected') watch.sessionEnded(name, event.code)
       })
     },
@@ -137,7 +137,7 @@ function run(simulation: Simulation, from: Side, to: Side): void {
   const { life, agent, name, answered } = from
   const random = simulation.random(`program/${name}/${life}`)
   const { clock } = simulation.host(name)
-  agent.learn({ agent: to.agent.id, addresses: [`/memory/${to.name}.1`] })
+  agent.sessions.learn({ agent: to.agent.id, addresses: [`/memory/${to.name}.1`] })
   const work = async () => {
     for (let number = 1; number <= mails; number += 1) {
       if (answered.has(number)) continue
@@ -206,7 +206,7 @@ async function until(simulation: Simulation, isDone: () => boolean): Promise<voi
 }
 
 function hasUnread(...sides: readonly Side[]): boolean {
-  return sides.some(({ agent }) => agent.mailbox.stats.unread.messages > 0)
+  return sides.some(({ agent }) => agent.mail.box.stats.unread.messages > 0)
 }
 
 function check(simulation: Simulation, from: Side, to: Side): void {

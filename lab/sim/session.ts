@@ -109,7 +109,7 @@ async function connect(simulation: Simulation): Promise<[Side, Side]> {
     return sideOf(simulation, name, agent)
   }
   const [alice, bob] = [await make('alice'), await make('bob')]
-  const token = await alice.agent.issueJoinToken()
+  const token = await alice.agent.invite()
   // The network may lose the first attempts; a token is used up only by a handshake that succeeded.
   for (let attempt = 0; ; attempt += 1) {
     try {
@@ -138,7 +138,7 @@ function sideOf(simulation: Simulation, name: string, agent: NodeAgent): Side {
   }
   const { watch } = side
   const heldMax = agent.configuration.limits.windowBytes + reassemblyBytesMax
-  agent.watchPeers((event) => {
+  agent.sessions.watch((event) => {
     if (event.kind === 'connected') side.session += 1
     else if (event.kind === 'disconnected') watch.sessionEnded(name, event.code)
     simulation.trace.add(

@@ -175,7 +175,7 @@ class Training {
     const worker = await createAgent({ name, session, clock, random, store, transports })
     const known = worker.trust.list().find((entry) => entry.source === 'token')
     if (known === undefined) await this.#join(worker)
-    else worker.learn({ agent: known.agent, addresses: ['/memory/chief.1'] })
+    else worker.sessions.learn({ agent: known.agent, addresses: ['/memory/chief.1'] })
     const coordinator = this.#chief.id
     const options = {
       agent: worker,
@@ -191,7 +191,7 @@ class Training {
   async #join(worker: NodeAgent): Promise<void> {
     for (let attempt = 0; ; attempt += 1) {
       try {
-        await worker.join(await this.#chief.issueJoinToken({ roles: ['worker'] }), {
+        await worker.join(await this.#chief.invite({ roles: ['worker'] }), {
           roles: ['coordinator'],
         })
         return

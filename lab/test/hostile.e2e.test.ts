@@ -63,7 +63,7 @@ async function startVictim(
   ports = started
   for (const agent of [settled, newcomer]) {
     await agent.trust.add({ agent: victim, roles: ['member'], source: 'manual', addedMs: 0 })
-    agent.learn({ agent: victim, addresses: [`/ip4/127.0.0.1/tcp/${ports.port}`] })
+    agent.sessions.learn({ agent: victim, addresses: [`/ip4/127.0.0.1/tcp/${ports.port}`] })
   }
   await settled.connect(victim)
 }

@@ -27,7 +27,7 @@ export function membersOf(
     .flatMap((member) => withSignature(modules, module, member))
 }
 
-/** The bases of an interface in its heading: `AgentMembers` in `interface NodeAgent extends AgentMembers`. */
+/** The bases of an interface in its heading: `NodeAgent` in `interface NodeAgent extends NodeAgent`. */
 export function basesOf(heading: string): string[] {
   const [, list = ''] = /^interface .*? extends (.*)$/.exec(heading) ?? []
   return list.split(/, (?![^<]*>)/).filter((base) => base !== '')

@@ -23,7 +23,7 @@ const main: EntryMark = {
   about: 'agents: `createAgent`, its options and its members',
   stable:
     names(`createAgent CreateAgentOptions TrustedPeer Configuration PartialConfiguration inMesh
-    jsonType SessionStream NodeAgent AgentMembers AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
+    jsonType SessionStream NodeAgent NodeAgent AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
     AgentDiscovery JoinOptions JoinTokenOptions MyelinError NodeError NodeErrorCode`),
   internal: names(`AgentKeyPlace ControlHeard ControlParts ControlServer PeerKeeper PeerKeeperParts
     PeerMemory PrivateAgentOptions ReadConfigurationFile ReadPolicyFile RememberedPeer Home HomeOptions

@@ -41,7 +41,7 @@ const behaviours: Readonly<Record<string, Behaviour>> = {
   },
   'publish-me': (agent, { payload }) => {
     const [topic, text] = wordsOf(agent, payload)
-    const published = agent.publish(topic, expand(text))
+    const published = agent.topics.publish(topic, expand(text))
     return outcomeOf(published.then(({ delivered }) => `${delivered}`))
   },
   retain: async (agent, { payload }) => void (await agent.topics.retain(describe(payload))),
@@ -111,7 +111,7 @@ export async function openPeer(
     registerBytes(peer, type)
     peer.handleStream(type, behave)
   }
-  peer.subscribe('alerts/*', () => {})
+  peer.topics.subscribe('alerts/*', () => {})
   return peer
 }
 

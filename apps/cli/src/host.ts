@@ -66,8 +66,8 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
       (await import('./agent/process-tuning.ts')).keepHeapRoomyIfAllowed(memoryBytesMax),
     tuneProcess: async (options) =>
       (await import('./agent/process-tuning.ts')).tuneProcess(await settingsOf(options)),
-    shareProgress: async (topics, status) =>
-      await (await import('@myelin/node')).shareProgress(topics, status),
+    shareProgress: async (agent, status) =>
+      await (await import('@myelin/node')).shareProgress(agent, status),
     serveDashboard: async (home) =>
       await (await import('./agent/dashboard-agent.ts')).serveDashboard(home),
     stderrLogger: async () => {

@@ -23,7 +23,7 @@ before(async () => {
   const listen = ['/memory/audit-cli']
   await using alice = await createAgent({ name: 'alice', home, audit, listen })
   await using bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['observer'] }), { roles: ['member'] })
   id = alice.id
   peer = bob.id
 })

@@ -21,11 +21,7 @@ export { forwardRequests } from './forward-requests.ts'
 export { type JobWorkerOptions, jobWorker, type ServedJobs } from './job-worker.ts'
 export {
   LetterWorkers,
-  /** @deprecated Use `LetterWorkers`. */
-  LetterWorkers as LetterOffice,
   type LetterWorkersParts,
-  /** @deprecated Use `LetterWorkersParts`. */
-  type LetterWorkersParts as LetterOfficeParts,
 } from './letter-worker.ts'
 export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
@@ -41,8 +37,6 @@ export {
   type A2aWorker,
   type NewArtifact,
   TaskHandle,
-  /** @deprecated Use `TaskHandle`. */
-  TaskHandle as TaskHand,
   Turn,
 } from './turn.ts'
 export type { HookRules } from './webhooks/webhook-address.ts'

@@ -11,10 +11,7 @@ import { asWritten, keepWritten, losesNumber } from './exact-numbers.ts'
 import { answerMs, crossingMax, heldMax, passingTypesMax, promptBytesMax } from './limits.ts'
 
 /** What a bridge uses of its agent. */
-export type BridgeAgent = Pick<
-  Agent,
-  'id' | 'types' | 'handle' | 'send' | 'request' | 'publish' | 'subscribe'
->
+export type BridgeAgent = Pick<Agent, 'id' | 'types' | 'handle' | 'send' | 'request' | 'topics'>
 
 /** Who has written something. */
 export interface Author {
@@ -168,7 +165,7 @@ export class Crossing {
 
   async publish(topic: string, payload: Uint8Array): Promise<void> {
     const { agent } = this.#options
-    await this.#counted(() => agent.publish(topic, payload, { ifUnheard: 'ignore' }))
+    await this.#counted(() => agent.topics.publish(topic, payload, { ifUnheard: 'ignore' }))
   }
 
   /** Calls back for each publication under a topic, which may end in `*`. */
@@ -177,7 +174,7 @@ export class Crossing {
     heard: (topic: string, payload: Uint8Array, author: Author) => unknown,
   ): Disposable {
     this.#keepNumbers()
-    return this.#options.agent.subscribe(topic, (publication) =>
+    return this.#options.agent.topics.subscribe(topic, (publication) =>
       isFeatureType(this.#options.agent.types, publication.type)
         ? undefined
         : heard(

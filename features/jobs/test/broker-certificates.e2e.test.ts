@@ -26,7 +26,7 @@ async function fleet(t: TestContext, url: string) {
     })
   const enrolled = async (name: string) => {
     const agent = await start(name)
-    await agent.certificates.enrol(await running.token(name))
+    await agent.security.certificates.enrol(await running.token(name))
     return agent
   }
   const revoke = async (name: string) => {
@@ -63,12 +63,12 @@ test(
   inBoth(async ({ enrolled, start, token }) => {
     await using other = await runningAuthority()
     const [ann, bob] = [await start('ann'), await enrolled('bob')]
-    await ann.certificates.enrol(await other.token('ann'))
+    await ann.security.certificates.enrol(await other.token('ann'))
     bob.jobs.work('q', () => 'ran')
     const job = await ann.jobs.submit('q')
     await says(bob, /submitter \w+ is not admitted here/)
     assert.equal((await job.status()).state, 'waiting')
-    await ann.certificates.enrol(await token('ann'))
+    await ann.security.certificates.enrol(await token('ann'))
     assert.equal(await job.result(), 'ran')
   }),
 )
@@ -147,7 +147,7 @@ test(
     await revoke('bob')
     await served(ann, 0)
     assert.partialDeepStrictEqual(await job.status(), { state: 'waiting', handovers: 1 })
-    await bob.certificates.enrol(await token('bob'))
+    await bob.security.certificates.enrol(await token('bob'))
     assert.equal(await job.result(), 'again')
   }),
 )

@@ -23,8 +23,8 @@ async function scene(t: TestContext, required: AgentOptions) {
   t.after(() => swarm[Symbol.asyncDispose]())
   const { agent: worker } = await swarm.agent('worker', required)
   const { agent: peer } = await swarm.agent('peer', { ...withKey, lifetimeMs: 3_600_000 })
-  const { judge } = worker.access
-  judge.learnCredentials(peer.id, peer.certificates.credentials ?? assert.fail())
+  const { judge } = worker.security.access
+  judge.learnCredentials(peer.id, peer.security.certificates.credentials ?? assert.fail())
   const host = { fabric: worker, judge, core: judge } as unknown as JobsHost
   const approves = (wasAdmitted = false) =>
     mayAnswer(host, 'q', { sender: peer.id, isNamed: true, wasAdmitted })

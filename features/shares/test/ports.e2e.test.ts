@@ -118,7 +118,7 @@ test('a connection waits while the share is not back, and its target gets it onc
   assert.equal(`${await buffer(dial().end())}`, '1')
   await owner.stop()
   const late = buffer(dial().end())
-  await scene.bob.ping('ann')
+  await scene.bob.sessions.ping('ann')
   await delay(300)
   await scene.share('share-port', {
     host: '127.0.0.1',

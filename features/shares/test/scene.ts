@@ -23,7 +23,7 @@ export async function shareScene({ hasHome = false, ...settings }: Loose = {}) {
   const [bob, eva] = [await agent('bob'), await agent('eva')]
   await bob.join(await ann.invite({ roles: ['worker'] }))
   await eva.join(await ann.invite({ roles: ['member'] }), { roles: ['member'] })
-  await eva.ping('ann')
+  await eva.sessions.ping('ann')
   const at = (agent: NodeAgent) => opened.use(localControl({ agent, clock }))
 
   /** Resolves after the first event. */

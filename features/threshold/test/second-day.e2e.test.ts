@@ -194,7 +194,7 @@ async function admissions(agents: readonly Machine[], key: SigningKey): Promise<
     },
     { subject: encodeName({ commonName: 'Myelin Root' }), key },
   )
-  stranger.certificates.show({ chain: encodePem('CERTIFICATE', certificate) })
+  stranger.security.certificates.show({ chain: encodePem('CERTIFICATE', certificate) })
   let count = 0
   for (const agent of agents) {
     await stranger.trust.add({

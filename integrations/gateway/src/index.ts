@@ -16,24 +16,14 @@
 export { GatewayError, type GatewayErrorCode } from './errors.ts'
 export {
   type MetricsServer,
-  /** @deprecated Use `MetricsServer`. */
-  type MetricsServer as MetricsDoor,
   type MetricsServerOptions,
-  /** @deprecated Use `MetricsServerOptions`. */
-  type MetricsServerOptions as MetricsDoorOptions,
   serveMetrics,
 } from './metrics-server.ts'
 export type { NnpDataType } from './nnp-connection.ts'
 export {
   type NnpEndpoint,
-  /** @deprecated Use `NnpEndpoint`. */
-  type NnpEndpoint as NnpDoor,
   type NnpEndpointOptions,
-  /** @deprecated Use `NnpEndpointOptions`. */
-  type NnpEndpointOptions as NnpDoorOptions,
   nnpEndpoint,
-  /** @deprecated Use `nnpEndpoint`. */
-  nnpEndpoint as nnpDoor,
   nnpPorts,
 } from './nnp-endpoint.ts'
 export type { NnpAdmission, NnpCandidate, NnpGrant, NnpParts, NnpPeer } from './nnp-ports.ts'

@@ -51,7 +51,7 @@ async function watchEventLoop(): Promise<never> {
 }
 
 async function readMail(): Promise<void> {
-  for await (const mail of agent.inbox()) void mail.ack()
+  for await (const mail of agent.mail.inbox()) void mail.ack()
 }
 
 serve({
@@ -63,7 +63,7 @@ serve({
     setInterval(() => {
       seen.rssBytes = Math.max(seen.rssBytes, process.memoryUsage.rss())
     }, 50)
-    return { id: agent.id, token: await agent.issueJoinToken({ roles: ['member'] }) }
+    return { id: agent.id, token: await agent.invite({ roles: ['member'] }) }
   },
   call: async ({ id, token }: { id: AgentId; token: string }) => {
     agent = await createAgent(common)

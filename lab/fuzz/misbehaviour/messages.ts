@@ -58,7 +58,7 @@ export async function sendBytes(scene: Scene, { agent }: Liar, lie: Lie): Promis
   if (type === mailReceiptsTypeName || (way < 0.04 && !internalTypes.has(type)))
     return await sendIndirectly(scene, agent, lie)
   if (!agent.fabric.isConnected(to)) await agent.connect(to)
-  const session = agent.fabric.sessions().get(to)
+  const session = agent.fabric.sessionsByPeer().get(to)
   return await wiretap.direct(() => {
     if (way > 0.6)
       return session?.request(type, bytes, { timeoutMs: answerMs }).then((one) => one.release())

@@ -193,7 +193,7 @@ export class Scene implements AsyncDisposable {
 
   #sendsLies(session: LastingSession): boolean {
     if (session.peer.agent !== this.agent.id) return false
-    const has = ({ agent }: Liar) => agent.fabric.sessions().get(this.agent.id) === session
+    const has = ({ agent }: Liar) => agent.fabric.sessionsByPeer().get(this.agent.id) === session
     const isOfLiar = this.#isOfLiar.get(session) === true || this.liars.some(has)
     this.#isOfLiar.set(session, isOfLiar)
     return isOfLiar

@@ -95,7 +95,7 @@ async function countTrips(): Promise<void> {
   const delayed = { ...direct, dial: () => direct.dial(quicAt(proxy.port)) }
   await using bob = await createAgent({ session, transports: [delayed] })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   for (const isRepeatable of [false, true, false, true]) {
     await bob.disconnect(alice.id)
     const startMs = performance.now()

@@ -87,8 +87,6 @@ export {
   memoryValues,
   type NewView,
   type NodeId,
-  Notary,
-  type NotaryParts,
   nodesOf,
   noMembers,
   type Outcome,

@@ -34,7 +34,6 @@ export {
   type DeliveryOptions,
   type DeliveryStats,
   type DispatchCounts,
-  type DoorwayCounts,
   decodeMail,
   decodeMailBatch,
   decodeMails,

@@ -71,7 +71,7 @@ export {
   AgentDiscovery,
   type AgentFeatures,
   type AgentKeyPlace,
-  type AgentMembers,
+  type NodeAgent,
   type AgentMesh,
   type AgentNetwork,
   type AgentResources,

@@ -7,7 +7,6 @@ export {
   activationMs,
   advanceMessage,
   advertTask,
-  BootstrapDoor,
   type BootstrapFault,
   BootstrapGate,
   betanetAlgorithms,

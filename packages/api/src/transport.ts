@@ -26,7 +26,6 @@ export {
   type Libp2pTarget,
   type Listener,
   libp2pTarget,
-  type MemoryDoor,
   type MemoryListener,
   MemoryNetwork,
   type MemoryNetworkOptions,

@@ -9,10 +9,6 @@ import {
   type AgentTopics,
   type CloseOptions,
   closeRules,
-  mailOf,
-  sessionsOf,
-  statsOf,
-  topicsOf,
 } from '@myelin/fabric'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import { forgetPeer, rememberedPeers } from './home/joined-peers.ts'
@@ -76,9 +72,9 @@ export class BrowserAgent implements AsyncDisposable {
     this.connect = fabric.connect.bind(fabric)
     this.disconnect = fabric.disconnect.bind(fabric)
     this.peers = fabric.peers.bind(fabric)
-    this.mail = mailOf(fabric)
-    this.topics = topicsOf(fabric)
-    this.sessions = sessionsOf(fabric)
+    this.mail = { ...fabric.mail }
+    this.topics = { ...fabric.topics }
+    this.sessions = fabric.sessions
     trust.watch((peer) => this.#trustChanged(peer))
   }
 
@@ -96,7 +92,7 @@ export class BrowserAgent implements AsyncDisposable {
   }
 
   stats(): AgentStats {
-    return statsOf(this.#parts.fabric)
+    return this.#parts.fabric.stats()
   }
 
   /**

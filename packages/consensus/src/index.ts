@@ -104,11 +104,7 @@ export {
 export {
   type PbftKeys,
   PbftSigner,
-  /** @deprecated Use `PbftSigner`. */
-  PbftSigner as Notary,
   type PbftSignerParts,
-  /** @deprecated Use `PbftSignerParts`. */
-  type PbftSignerParts as NotaryParts,
 } from './pbft/signer.ts'
 export {
   decodeMessage,

@@ -17,6 +17,7 @@ import type { PoolStats } from './connections/pool.ts'
 import type { Targets } from './connections/targets.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import type { FabricWorks } from './fabric-parts.ts'
+import type { AgentSessions } from './member-groups.ts'
 import type { DeliveryOptions } from './messages/message.ts'
 import { askUnguarded } from './messages/posting.ts'
 import { flush, pingAfterShortQueue } from './topics/round-trip.ts'
@@ -30,6 +31,15 @@ export interface Expulsion {
 export class FabricPeers {
   readonly id: AgentId
   readonly types: MessageTypes
+  readonly sessions: AgentSessions = {
+    keep: (to, options) => this.keep(to, options),
+    ping: (to) => this.ping(to),
+    flush: (to, options) => this.flush(to, options),
+    watch: (listener) => this.watchPeers(listener),
+    learn: (peer) => this.learn(peer),
+    known: (agent) => this.known(agent),
+    resolve: (to) => this.resolve(to),
+  }
   /** @internal */
   readonly targets: Targets
   /** @internal */
@@ -60,11 +70,6 @@ export class FabricPeers {
   /** Connections that are not sessions yet. */
   get handshakes(): HandshakeCounts {
     return this.#parts.reception.counts
-  }
-
-  /** @deprecated Use `handshakes`. */
-  get doorway(): HandshakeCounts {
-    return this.handshakes
   }
 
   /** Adds addresses of a peer without connecting. */
@@ -180,11 +185,11 @@ export class FabricPeers {
   }
 
   peers(): PeerInfo[] {
-    return [...this.sessions().values()].map((session) => infoOf({ session }))
+    return [...this.sessionsByPeer().values()].map((session) => infoOf({ session }))
   }
 
   /** One session with each connected peer, for code that checks all of them regularly. */
-  sessions(): ReadonlyMap<AgentId, Session> {
+  sessionsByPeer(): ReadonlyMap<AgentId, Session> {
     const { links } = this.#parts.connections
     const sessions = new Map<AgentId, Session>()
     for (const agent of links.agents) {

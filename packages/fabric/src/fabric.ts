@@ -25,7 +25,6 @@ import type {
   MulticastGroup,
   OwnedGroup,
 } from './datagrams/ports.ts'
-import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 import type { Drain } from './drain.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
@@ -35,6 +34,13 @@ import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
 import type { Receipt } from './mailbox/receipt.ts'
+import type {
+  AgentMail,
+  AgentStats,
+  AgentTopics,
+  AgentUdp,
+  DeliveryStats,
+} from './member-groups.ts'
 import type { BroadcastOutcome } from './messages/audience.ts'
 import { Audience, type TellOptions } from './messages/audience.ts'
 import type { HiddenRoutes } from './messages/circuit-path.ts'
@@ -70,13 +76,6 @@ import type {
 } from './topics/ports.ts'
 import { publishRetained } from './topics/retained-publication.ts'
 
-/** Counters of acknowledged messages in both directions. */
-export interface DeliveryStats extends DeliveryCounts {
-  /** This agent's unacknowledged messages, and their bytes. */
-  readonly pending: number
-  readonly pendingBytes: number
-}
-
 /** A handler for messages about one resource. */
 export interface AboutHandler {
   readonly handler: Handler<unknown>
@@ -87,6 +86,9 @@ export interface AboutHandler {
 /** The implementation of `Agent`. Use `createAgent` of `myelin` to make one. */
 export class Fabric extends FabricPeers implements Agent {
   readonly name: string
+  readonly mail: AgentMail
+  readonly topics: AgentTopics
+  readonly udp: AgentUdp
   readonly mailbox: Mailbox
   /** What the agent refuses while its process is short of memory. */
   readonly shedding: Shedding
@@ -129,6 +131,31 @@ export class Fabric extends FabricPeers implements Agent {
     this.mailbox = works.mailbox
     this.shedding = works.shedding
     this.audience = new Audience({ clock: works.clock, connections: works.connections })
+    this.mail = {
+      send: this.sendMail as AgentMail['send'],
+      inbox: (options) => this.inbox(options),
+      explain: (to) => this.explain(to),
+      box: works.mailbox,
+    }
+    this.topics = { publish: this.publish.bind(this), subscribe: this.subscribe.bind(this) }
+    this.udp = {
+      get addresses() {
+        return works.datagrams.addresses
+      },
+      open: this.datagrams.bind(this),
+      handle: this.handleDatagrams.bind(this),
+      createGroup: this.multicastGroup.bind(this),
+      joinGroup: this.joinMulticastGroup.bind(this),
+    }
+  }
+
+  stats(): AgentStats {
+    return {
+      messages: this.counts,
+      deliveries: this.deliveryCounts,
+      traffic: this.traffic(),
+      sessions: this.poolStats(),
+    }
   }
 
   /** The types that have a handler, a reader or a handler of streams. */

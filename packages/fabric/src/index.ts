@@ -34,11 +34,7 @@ export {
 export { type CloseOptions, closeRules } from './connections/closing.ts'
 export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
 export type { ConnectOptions } from './connections/dialer.ts'
-export type {
-  HandshakeCounts,
-  /** @deprecated Use `HandshakeCounts`. */
-  HandshakeCounts as DoorwayCounts,
-} from './connections/handshake-limiter.ts'
+export type { HandshakeCounts } from './connections/handshake-limiter.ts'
 export type { HealthFault } from './connections/health.ts'
 export { Keeper, type KeeperParts, type KeepOptions } from './connections/keeper.ts'
 export { messageLimitOf, messageLimitText } from './connections/message-limit.ts'
@@ -74,7 +70,7 @@ export type {
 export type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 export type { OutboxOptions } from './delivery/delivery-sender.ts'
 export { FabricError, type FabricErrorCode, failureOfNumber, Refusal } from './errors.ts'
-export { type AboutHandler, type DeliveryStats, Fabric } from './fabric.ts'
+export { type AboutHandler, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
 export type { Expulsion } from './fabric-peers.ts'
 export { Failover, type FailoverOptions, type PeerChoice } from './failover.ts'
@@ -154,17 +150,13 @@ export {
 } from './mailbox/receipts.ts'
 export { standInMail } from './mailbox/stand-in.ts'
 export { usualCostOf } from './mailbox/usual-costs.ts'
-export {
-  type AgentMail,
-  type AgentSessions,
-  type AgentStats,
-  type AgentTopics,
-  type AgentUdp,
-  mailOf,
-  sessionsOf,
-  statsOf,
-  topicsOf,
-  udpOf,
+export type {
+  AgentMail,
+  AgentSessions,
+  AgentStats,
+  AgentTopics,
+  AgentUdp,
+  DeliveryStats,
 } from './member-groups.ts'
 export type { Audience, BroadcastOutcome, Subject, TellOptions } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'

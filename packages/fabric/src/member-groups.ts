@@ -1,15 +1,33 @@
 // The groups of members that an agent has, by what you do with them.
 
 import type { AgentId } from '@myelin/identity'
-import type { Agent } from './agent.ts'
+import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
 import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
-import type { Traffic } from './connections/peer-info.ts'
+import type { KeepOptions } from './connections/keeper.ts'
+import type { PeerEvent, Traffic } from './connections/peer-info.ts'
 import type { PoolStats } from './connections/pool.ts'
-import type { DeliveryStats, Fabric } from './fabric.ts'
+import type {
+  DatagramChannel,
+  GroupOptions,
+  MulticastGroup,
+  OwnedGroup,
+} from './datagrams/ports.ts'
+import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
+import type { PathExplanation } from './mailbox/path-choice.ts'
+import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
 import type { Receipt } from './mailbox/receipt.ts'
 import type { DispatchCounts } from './messages/handler-runs.ts'
-import type { MailSendOptions, PayloadOf } from './messages/message.ts'
+import type { DeliveryOptions, MailSendOptions, PayloadOf } from './messages/message.ts'
+import type {
+  PublicationHandler,
+  PublishOptions,
+  PublishOutcome,
+  SubscribeOptions,
+  Subscription,
+  TopicReader,
+  TopicReaderOptions,
+} from './topics/ports.ts'
 
 /**
  * Durable mail: it is stored until its recipient has it (docs/guides/mail.md).
@@ -30,20 +48,40 @@ export interface AgentMail {
     payload: PayloadOf<Type>,
     options?: Partial<MailSendOptions>,
   ): Promise<Receipt>
-  /** Reads mail that no handler takes, with `for await` or `next`. Mail that you do not acknowledge comes again. */
-  readonly inbox: Agent['inbox']
-  /** Says which path mail to a peer takes at the moment, and why. */
-  readonly explain: Agent['explain']
+  /**
+   * Reads mail that has no handler, at your own pace: use `for await`, or `next` with a timeout.
+   * Mail that you do not acknowledge is delivered again.
+   */
+  inbox(options?: ReaderOptions): MailReader
+  /** Tells which path mail to a peer takes at the moment, and why. */
+  explain(to: PeerTarget): PathExplanation
   /** Counts, dead letters and further paths. */
   readonly box: Mailbox
 }
 
 /** @see docs/reference/api.md#topics */
 export interface AgentTopics {
-  /** Publishes to all connected peers that subscribe to a topic, such as `news/ai`. */
-  readonly publish: Agent['publish']
-  /** Subscribes to a topic, to all topics below a prefix (`news/*`) or to all (`*`). */
-  readonly subscribe: Agent['subscribe']
+  /**
+   * Publishes under a topic, such as `news/ai`, to all connected peers that subscribe to it.
+   * Resolves when their sessions have accepted the message and have room for more. Rejects with
+   * `FABRIC_NO_SUBSCRIBER` if it reaches no subscriber, unless `ifUnheard` is `ignore`.
+   */
+  publish<Type extends string = 'data'>(
+    topic: string,
+    payload: PayloadOf<Type>,
+    options?: PublishOptions & { readonly type?: Type },
+  ): Promise<PublishOutcome>
+  /**
+   * Subscribes to a topic, to all topics below a prefix (`news/*`) or to all topics (`*`). What
+   * connected peers publish goes to the handler; without a handler, read the subscription with `for
+   * await`. A program does not receive its own publications.
+   */
+  subscribe<Payload = unknown>(
+    topic: string,
+    handler: PublicationHandler<Payload>,
+    options?: SubscribeOptions,
+  ): Subscription
+  subscribe<Payload = unknown>(topic: string, options?: TopicReaderOptions): TopicReader<Payload>
 }
 
 /**
@@ -54,32 +92,69 @@ export interface AgentTopics {
 export interface AgentUdp {
   /** The UDP addresses on which the agent listens. */
   readonly addresses: readonly string[]
-  /** Opens a channel to a peer: each message arrives once or never, in any order. */
-  readonly open: Agent['datagrams']
-  /** Handles the channels that peers open for a type. */
-  readonly handle: Agent['handleDatagrams']
-  /** Creates a multicast group. The agent admits its members and distributes the keys. */
-  readonly createGroup: Agent['multicastGroup']
-  /** Joins the multicast group of a peer. */
-  readonly joinGroup: Agent['joinMulticastGroup']
+  /**
+   * Opens a channel of encrypted datagrams. Each message arrives once or not at
+   * all, in any order. Both agents have to listen on a UDP address, and the peer has to handle the
+   * type with `handle`. Resolves when the peer has proved its address; rejects with
+   * `FABRIC_UNREACHABLE` if none of its addresses answers.
+   */
+  open<Name extends BuiltInName = 'data'>(
+    to: PeerTarget,
+    options?: { readonly type?: Name; readonly signal?: AbortSignal },
+  ): Promise<DatagramChannel<BuiltInPayloads[Name]>>
+  open<Payload = unknown>(
+    to: PeerTarget,
+    options: { readonly type: string; readonly signal?: AbortSignal },
+  ): Promise<DatagramChannel<Payload>>
+  /**
+   * Accepts channels that peers open for the type. The handler is called before the first message
+   * arrives.
+   */
+  handle<Name extends BuiltInName>(
+    type: Name,
+    handler: (channel: DatagramChannel<BuiltInPayloads[Name]>) => void,
+  ): Disposable
+  handle<Payload = unknown>(
+    type: string,
+    handler: (channel: DatagramChannel<Payload>) => void,
+  ): Disposable
+  /** Creates a multicast group. This agent owns it: it admits members and distributes the keys. */
+  createGroup<Payload = unknown>(options: GroupOptions): Promise<OwnedGroup<Payload>>
+  /** Joins a multicast group that a peer owns. A member that only listens has no sender number. */
+  joinGroup<Payload = unknown>(
+    owner: PeerTarget,
+    name: string,
+    options?: { readonly isListener?: boolean; readonly signal?: AbortSignal },
+  ): Promise<MulticastGroup<Payload>>
 }
 
 /** @see docs/reference/api.md#sessions */
 export interface AgentSessions {
-  /** Keeps a session with a peer open until disposed: reconnects with growing delays. */
-  readonly keep: Agent['keep']
+  /**
+   * Keeps a session with the peer open until disposed: connects at once, and again whenever the
+   * session has ended, with growing delays. `watch` reports the progress. Throws
+   * `FABRIC_PEER_UNKNOWN`.
+   */
+  keep(to: PeerTarget, options?: KeepOptions): Disposable
   /** Measures the round trip to a peer, in milliseconds. */
-  readonly ping: Agent['ping']
+  ping(to: PeerTarget): Promise<number>
   /** Resolves when the peer has received the earlier messages of a priority in its present session. A ping passes queued ones. */
-  readonly flush: Fabric['flush']
-  /** Calls a listener when a session opens, ends or changes. */
-  readonly watch: Agent['watchPeers']
+  flush(to: PeerTarget, options?: Omit<DeliveryOptions, 'trace'>): Promise<void>
+  /** Calls `listener` for each event of a session, such as its beginning and its end. */
+  watch(listener: (event: PeerEvent) => void): Disposable
   /** Tells the agent where a peer is, without connecting. */
   learn(peer: KnownPeer): void
   /** What the agent knows of where a peer is. */
   known(agent: AgentId): KnownPeer | undefined
   /** The agent id of a target. Throws `FABRIC_PEER_UNKNOWN`. */
   resolve(to: PeerTarget): AgentId
+}
+
+/** Counters of acknowledged messages in both directions. */
+export interface DeliveryStats extends DeliveryCounts {
+  /** This agent's unacknowledged messages, and their bytes. */
+  readonly pending: number
+  readonly pendingBytes: number
 }
 
 /** @see docs/reference/api.md#members */
@@ -92,54 +167,4 @@ export interface AgentStats {
   readonly traffic: Traffic
   /** The pool of sessions. */
   readonly sessions: PoolStats
-}
-
-export function mailOf(fabric: Fabric): AgentMail {
-  return {
-    send: ((to: PeerTarget, type: string, payload: unknown, options?: Partial<MailSendOptions>) =>
-      fabric.sendMail(to, type, payload, options)) as AgentMail['send'],
-    inbox: (options) => fabric.inbox(options),
-    explain: (to) => fabric.explain(to),
-    box: fabric.mailbox,
-  }
-}
-
-export function topicsOf(fabric: Fabric): AgentTopics {
-  return {
-    publish: fabric.publish.bind(fabric),
-    subscribe: fabric.subscribe.bind(fabric) as Agent['subscribe'],
-  }
-}
-
-export function udpOf(fabric: Fabric): AgentUdp {
-  return {
-    get addresses() {
-      return fabric.datagramAddresses
-    },
-    open: fabric.datagrams.bind(fabric) as Agent['datagrams'],
-    handle: fabric.handleDatagrams.bind(fabric),
-    createGroup: fabric.multicastGroup.bind(fabric),
-    joinGroup: fabric.joinMulticastGroup.bind(fabric),
-  }
-}
-
-export function sessionsOf(fabric: Fabric): AgentSessions {
-  return {
-    keep: (to, options) => fabric.keep(to, options),
-    ping: (to) => fabric.ping(to),
-    flush: (to, options) => fabric.flush(to, options),
-    watch: (listener) => fabric.watchPeers(listener),
-    learn: (peer) => fabric.learn(peer),
-    known: (agent) => fabric.known(agent),
-    resolve: (to) => fabric.resolve(to),
-  }
-}
-
-export function statsOf(fabric: Fabric): AgentStats {
-  return {
-    messages: fabric.counts,
-    deliveries: fabric.deliveryCounts,
-    traffic: fabric.traffic(),
-    sessions: fabric.poolStats(),
-  }
 }

@@ -11,8 +11,8 @@ export async function compiles(agent: Agent, type: string): Promise<void> {
   await agent.send(to, 'status-update', { state: 'ready' }, { receipt: 'none' })
   await agent.send(to, 'order', { item: 'tea' })
   await agent.send(to, type, { item: 'tea' })
-  await agent.publish('news/ai', text)
-  await agent.publish('news/ai', { state: 'ready' }, { type: 'status-update' })
+  await agent.topics.publish('news/ai', text)
+  await agent.topics.publish('news/ai', { state: 'ready' }, { type: 'status-update' })
   const shapes = [[1]] as const
   const update = { model: 'm', round: 1, kind: 'delta', examples: 1, shapes, data: text } as const
   await agent.sendMany(to, 'neural-update', [update])

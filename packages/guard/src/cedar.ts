@@ -3,8 +3,8 @@
  *
  * ```ts
  * // Needs: the package @cedar-policy/cedar-wasm
- * import { createAgent } from 'myelin'
- * import { cedarEngine } from 'myelin/guard/cedar'
+ * import { cedarEngine } from '@myelin/guard/cedar'
+ * import { createAgent } from '@myelin/node'
  *
  * const policyEngine = await cedarEngine(`
  *   permit (principal in Role::"worker", action == Action::"connect", resource)

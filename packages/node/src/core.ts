@@ -21,19 +21,27 @@ export interface AgentCore {
   readonly fabric: Fabric
   readonly configuration: Configuration
   readonly trust: TrustStore
-  readonly access: AgentAccess
-  readonly certificates: AgentCertificates
-  readonly securityLog: SecurityLog
+  readonly security: {
+    readonly access: AgentAccess
+    readonly certificates: AgentCertificates
+    readonly log: SecurityLog
+    /** What the agent says of itself, signed. */
+    record(): PeerRecord
+  }
   readonly metrics: Metrics
   /** Where peers were when the agent last talked to them. */
-  readonly memory: PeerMemory
+  readonly peerMemory: PeerMemory
   /** What the agent knows of its peers' topics. */
   readonly [topicRecords]: TopicMemory
   readonly contacts: Contacts
   /** Undefined for an agent in a dark domain, which refuses the settings that it cannot have. */
   readonly [settingEffects]?: SettingEffects | undefined
-  /** What the agent says of itself, signed. */
-  record(): PeerRecord
+  readonly homeWatch: { refresh(): void }
   /** The record that strangers may read. It has no code of a web site. */
   [publicRecord](): PeerRecord
+}
+
+/** Every agent has these parts, but they are no part of its public type. */
+export function coreOf(agent: Pick<AgentCore, 'configuration' | 'trust'>): AgentCore {
+  return agent as AgentCore
 }

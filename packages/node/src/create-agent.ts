@@ -15,7 +15,6 @@ import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { pollingVeto, transports } from '@myelin/transport'
 import { environmentOf, schemesOf } from './agent/agent-environment.ts'
-import type { AgentMembers } from './agent/agent-members.ts'
 import { punchesHoles } from './agent/agent-nat.ts'
 import { configurationOf, startOf } from './agent/agent-options.ts'
 import { agentDatagrams, agentTransports } from './agent/agent-transports.ts'
@@ -29,7 +28,6 @@ import { checkCamouflage } from './agent/camouflage.ts'
 import { ConfiguredAgent } from './agent/configured-agent.ts'
 import { containFaults } from './agent/contained-faults.ts'
 import type { CreateAgentOptions } from './agent/create-options.ts'
-import { withEarlierNames } from './agent/earlier-names.ts'
 import { checkFipsMode } from './agent/fips-start.ts'
 import type { NodeAgent } from './agent/node-agent.ts'
 import { withProtections } from './agent/protections.ts'
@@ -188,17 +186,14 @@ async function compose(
     : undefined
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())
-  agent.libp2p = libp2p
+  agent.network.libp2p = libp2p
   belongings.access.watch(agent.fabric)
-  const refreshHome = () => agent.refreshHome()
-  const { memory } = belongings
   const release = agent.fabric.earlyArrivals.hold()
   try {
     // The features add the members that its class lacks.
-    const whole = agent as ConfiguredAgent & AgentMembers
-    hosting?.prepare(whole)
-    acceptContracts(whole, agent.fabric.closeSignal)
-    const named = withEarlierNames(whole, { fabric: agent.fabric, memory, refreshHome })
+    const named = agent as ConfiguredAgent & NodeAgent
+    hosting?.prepare(named)
+    acceptContracts(named, agent.fabric.closeSignal)
     const isRemoved = (id: AgentId) => belongings.access.isRemoved(id)
     agent.use(
       watchRemovals({ box: named.mail.box, trust: belongings.home.trust, isRemoved, logger }),

@@ -19,8 +19,6 @@ export { type DialDeadlineOptions, dialWithDeadline } from './dial-deadline.ts'
 export { TransportError, type TransportErrorCode } from './errors.ts'
 export {
   type MemoryListener,
-  /** @deprecated Use `MemoryListener`. */
-  type MemoryListener as MemoryDoor,
   MemoryNetwork,
   type MemoryNetworkOptions,
   type MemoryOptions,

@@ -57,8 +57,6 @@ export { type IpcOptions, ipc } from './ipc/ipc.ts'
 export { stdioStream } from './ipc/stdio-stream.ts'
 export {
   type MemoryListener,
-  /** @deprecated Use `MemoryListener`. */
-  type MemoryListener as MemoryDoor,
   MemoryNetwork,
   type MemoryNetworkOptions,
   type MemoryOptions,

@@ -157,7 +157,7 @@ test(
     )
 
     await laptop.human.decide(friend.owner, false)
-    await friend.agent.ping(laptop.agent.id)
+    await friend.agent.sessions.ping(laptop.agent.id)
     const [cards, rosters] = [liar.heard.length, friend.heard.length]
     await eventually(() => liar.heard.length > cards + 1)
     assert.equal(friend.heard.length, rosters)

@@ -89,15 +89,15 @@ test(
 test('the memberships of the colleague end', slow, async (t) => {
   const { laptop, pc, ben } = await openTeam(t)
   await makeMember(pc, laptop)
-  const group = await laptop.agent.group.create('shop', {})
+  const group = await laptop.agent.groups.create('shop', {})
   await eventually(() =>
     group.invite(pc.agent.id).then(
       () => true,
       () => false,
     ),
   )
-  await eventually(async () => (await pc.agent.group.invitations()).length > 0)
-  await pc.agent.group.join('shop')
+  await eventually(async () => (await pc.agent.groups.invitations()).length > 0)
+  await pc.agent.groups.join('shop')
   await laptop.human.decide(ben, false)
   assert.equal(group.members.length, 1)
 })

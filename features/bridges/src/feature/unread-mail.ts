@@ -8,9 +8,7 @@ import type { AgentId } from '@myelin/identity'
 import { mailedTopicsMax, receiptMs } from '../limits.ts'
 import { codeOf } from '../peer-lanes.ts'
 
-export type MailingAgent = Pick<Agent, 'send'> & {
-  readonly mail: { readonly box: Agent['mailbox'] }
-}
+export type MailingAgent = Pick<Agent, 'send' | 'mail'>
 
 interface Topic {
   /** Counts of mails. */

@@ -8,7 +8,7 @@ import { agreementKey } from '../heritage.ts'
 import { ClaimNetwork } from './claim-network.ts'
 
 export interface AskingParts {
-  readonly agent: Pick<Agent, 'id' | 'send' | 'handle' | 'ping'>
+  readonly agent: Pick<Agent, 'id' | 'send' | 'handle' | 'sessions'>
   readonly clock: Clock
   readonly members: readonly AgentId[]
   readonly name: string
@@ -36,7 +36,7 @@ export async function askForEarlierVotes(parts: AskingParts): Promise<'new' | 'u
       return undefined
     },
   })
-  const pings = await Promise.allSettled(others.map((one) => agent.ping(one)))
+  const pings = await Promise.allSettled(others.map((one) => agent.sessions.ping(one)))
   network.send({ kind: 'ask-news', life: 0, after: 0, state: 'f'.repeat(64) }, undefined)
   // A member that has not begun the register does not answer.
   await sleep(clock, answerMs)

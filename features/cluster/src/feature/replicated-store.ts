@@ -37,7 +37,7 @@ export interface ReplicatedStoreParts extends ClusterFramesParts {
   readonly http?: HttpRules | undefined
   readonly agent: ClusterFramesParts['agent'] &
     MemberTransfersParts['agent'] &
-    Pick<Agent, 'watchPeers'>
+    Pick<Agent, 'sessions'>
   readonly keys: AgentKeys | ProvidedAgentKeys
   /** The folder of the cluster. Undefined keeps it in memory. */
   readonly folder: string | undefined
@@ -141,7 +141,7 @@ export async function openReplicatedStore(
     isMember: replica.isMember,
     take: (from, frame, snapshot) => own.take(from, frame, snapshot),
   })
-  const sessions = agent.watchPeers((event) => {
+  const sessions = agent.sessions.watch((event) => {
     if (event.kind === 'disconnected') replica.disconnected?.(event.agent)
   })
   let sorting: Timer | undefined

@@ -99,7 +99,7 @@ test('a program whose session is lost has not ended, and comes back', inChromium
   stall(false)
   cut()
   await eventually(() =>
-    program.ping(machine.agent.id).then(
+    program.sessions.ping(machine.agent.id).then(
       () => true,
       () => false,
     ),
@@ -115,7 +115,7 @@ test(
     for (let run = 0; run < 2; run += 1) {
       await using program = await createAgent({ name: 'script' })
       await program.join(await before.invite())
-      await program.ping(before.id)
+      await program.sessions.ping(before.id)
     }
     await eventually(() => before.peers().length === 0)
     await before.close()

@@ -13,13 +13,8 @@ export interface BundleNetwork {
   readonly bundles: AgentBundles | undefined
 }
 
-export interface BundleEarlierNames {
-  /** @deprecated Use `agent.network.bundles`. */
-  readonly bundles: AgentBundles | undefined
-}
-
 interface Shape {
-  readonly attached: { readonly members: BundleEarlierNames; readonly network: BundleNetwork }
+  readonly attached: { readonly network: BundleNetwork }
   readonly methods: BundleMethods
   readonly core: BundleCore
   readonly commandHost: SendHost
@@ -58,20 +53,13 @@ export const bundles: Feature<AgentBundles, typeof settings, Shape> = {
       ? ['Bundles that were received after the backup may be delivered once more.']
       : [],
   isConfigured: (host) => isOn(host.settings),
-  attach: (_host, slot) => {
-    const get = () => slot.running
-    return {
-      members: Object.defineProperty({}, 'bundles', {
-        get,
-        configurable: true,
-      }) as BundleEarlierNames,
-      network: {
-        get bundles() {
-          return get()
-        },
+  attach: (_host, slot) => ({
+    network: {
+      get bundles() {
+        return slot.running
       },
-    }
-  },
+    },
+  }),
   open: async (host) => {
     const { openAgentBundles } = await import('./agent-bundles.ts')
     // An `end` opens the feature even if it is off, and must not start contacts then.

@@ -1,4 +1,4 @@
-/** The store and the sockets of bundles. Programs import them as `myelin/node/dtn`. */
+/** The store and the sockets of bundles. */
 export type { AgentBundles } from './agent-bundles.ts'
 export { BundleDatabase } from './bundle-database.ts'
 export { BundleNetwork, type BundleNetworkOptions } from './contacts/bundle-network.ts'

@@ -42,7 +42,7 @@ describe('BitChat', { concurrency: true }, () => {
     )
     await sent
     assert.deepEqual(ben.peers(), [])
-    assert.ok(Buffer.from(ann.record().encoded).includes('for-friends-only'))
+    assert.ok(Buffer.from(ann.security.record().encoded).includes('for-friends-only'))
     const shards = Buffer.concat(air.map((frame) => frame.subarray(20)))
     assert.ok(air.length > 50 && !shards.includes('at noon') && !shards.includes('friends'))
   })

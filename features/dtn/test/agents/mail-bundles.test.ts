@@ -21,7 +21,7 @@ async function agents(t: { after(fn: () => Promise<void>): void }, ...names: rea
       await one.trust.add({ agent: id, roles: ['member'], source: 'manual', addedMs: Date.now() })
     }
     // As if they had met before.
-    for (const other of made) one.relay?.records.learn(other.record())
+    for (const other of made) one.network.relay?.records.learn(other.security.record())
   }
   return made
 }
@@ -40,22 +40,22 @@ test('mail that no session and no relay can carry arrives once, and its receipt 
     assert.equal(from, alice.id)
     got.push(utf8Decode(payload))
   })
-  assert.equal(alice.mailbox.explain(bob.id).path, 'bundle')
+  assert.equal(alice.mail.box.explain(bob.id).path, 'bundle')
   const read = alice.send(bob.id, 'data', utf8Encode('the first mail'), { receipt: 'read' })
   await alice.send(bob.id, 'data', utf8Encode('the second mail'), { receipt: 'stored' })
   // The courier goes to and fro.
   await alice.connect(address)
-  const kept = ({ bundles }: NodeAgent) => bundles?.node.usage.bundles
+  const kept = ({ network: { bundles } }: NodeAgent) => bundles?.node.usage.bundles
   await eventually(() => kept(courier) === kept(alice))
   await alice.disconnect(courier.id)
   await bob.connect(address)
   await eventually(() => got.length === 2)
   // Only sealed mail has gone through the courier's hands.
-  for (const held of courier.bundles?.node.held() ?? []) {
-    const bytes = courier.bundles?.node.read(held.id) ?? new Uint8Array()
+  for (const held of courier.network.bundles?.node.held() ?? []) {
+    const bytes = courier.network.bundles?.node.read(held.id) ?? new Uint8Array()
     assert.equal(Buffer.from(bytes).includes('the first mail'), false)
   }
-  await eventually(() => bob.bundles?.node.counts.sent !== 0)
+  await eventually(() => bob.network.bundles?.node.counts.sent !== 0)
   await bob.disconnect(courier.id)
   await alice.connect(address)
   const receipt = await read
@@ -68,7 +68,7 @@ test('mail that does not fit a bundle fails, and explain says that bundles have 
   await using alice = await createAgent({ dtn: { isOn: true, bytesMax: 2 ** 20 } })
   await using bob = await createAgent({})
   await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
-  alice.relay?.records.learn(bob.record())
+  alice.network.relay?.records.learn(bob.security.record())
   for (const path of ['bundle', 'auto'] as const)
     await assert.rejects(alice.mail.send(bob.id, 'data', new Uint8Array(600_000), { path }), {
       code: 'FABRIC_MAIL_FAILED',

@@ -9,7 +9,7 @@ import { contactsOverSessions, nodeOfAgent } from '../../src/feature/contacts/se
 test('a neighbour that does not answer gets its bundles later in the same session', async () => {
   await using alice = await createAgent({ name: 'alice' })
   await using bob = await createAgent({ name: 'bob', listen: ['/memory/contacts-bob'] })
-  await alice.join(await bob.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await alice.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
   const clock = new VirtualClock()
   const node = new BundleNode({
     node: nodeOfAgent(alice.id),

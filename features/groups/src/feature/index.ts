@@ -30,14 +30,9 @@ export interface GroupsMembers {
   readonly groups: AgentGroups
 }
 
-export interface GroupsEarlierNames {
-  /** @deprecated Use `agent.groups`. */
-  readonly group: AgentGroups
-}
-
 interface Shape {
   readonly attached: {
-    readonly members: GroupsMembers & GroupsEarlierNames
+    readonly members: GroupsMembers
     readonly adapter: GroupsMembers
     readonly life: GroupsLife
     close(): void
@@ -70,10 +65,8 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
   attach: (host, slot) => {
     const life = { closing: new AbortController(), isEnded: false }
     handleFrames(host, slot, life)
-    const front = forwardTo(slot, methods)
-    const members = { groups: front, group: front }
-    Object.defineProperty(members, 'group', { enumerable: false })
-    return { members, adapter: { groups: front }, life, close: () => life.closing.abort() }
+    const members = { groups: forwardTo(slot, methods) }
+    return { members, adapter: members, life, close: () => life.closing.abort() }
   },
   open: async (host, { life }) => (await import('./home-groups.ts')).openHomeGroups(host, life),
   control: async () => (await import('./control.ts')).groupControl,

@@ -9,8 +9,8 @@ import { eventually } from '@myelin/testkit'
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   await host.invite(guest.id)
-  await eventually(async () => (await guest.group.invitations()).length > 0)
-  return await guest.group.join(host.id)
+  await eventually(async () => (await guest.groups.invitations()).length > 0)
+  return await guest.groups.join(host.id)
 }
 
 /** All know each other. */
@@ -19,7 +19,7 @@ async function swarm(names: readonly string[]): Promise<NodeAgent[]> {
   for (const name of names) {
     const agent = await createAgent({ name, listen: [`/memory/changed-at-once-${name}`] })
     for (const other of agents)
-      await agent.join(await other.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents
@@ -37,14 +37,14 @@ test('who is invited, what is amended, voted and removed at once, all members ag
     NodeAgent,
     NodeAgent,
   ]
-  const alices = await alice.group.create('team')
+  const alices = await alice.groups.create('team')
   const bobs = await enter(alices, bob)
   const guests = [enter(alices, carol), enter(bobs, dave), enter(alices, erin)]
   const [carols, daves, erins] = (await Promise.all(guests)) as [Group, Group, Group]
   const all = [alices, bobs, carols, daves, erins]
   await eventually(() => areOne(all))
   assert.equal(daves.members.length, 5)
-  assert.equal(await dave.group.open('team'), daves)
+  assert.equal(await dave.groups.open('team'), daves)
 
   await alices.amend({ admins: [alice.id, bob.id] })
   await eventually(() => areOne(all))

@@ -21,7 +21,7 @@ async function swarm(homes: readonly (string | undefined)[]): Promise<NodeAgent[
       ...(home === undefined ? {} : { home }),
     })
     for (const other of agents)
-      await agent.join(await other.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+      await agent.join(await other.invite({ roles: ['member'] }), { roles: ['member'] })
     agents.push(agent)
   }
   return agents
@@ -29,10 +29,10 @@ async function swarm(homes: readonly (string | undefined)[]): Promise<NodeAgent[
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   const asked = Promise.withResolvers<void>()
-  using _ = await guest.group.watch((event) => event.kind === 'invited' && asked.resolve())
+  using _ = await guest.groups.watch((event) => event.kind === 'invited' && asked.resolve())
   await host.invite(guest.id)
   await asked.promise
-  return await guest.group.join(host.name)
+  return await guest.groups.join(host.name)
 }
 
 async function next(group: Group): Promise<string> {
@@ -46,7 +46,7 @@ async function next(group: Group): Promise<string> {
 test('agents talk in a group, by invitation, and one of them is removed', async () => {
   const agents = await swarm([undefined, undefined, undefined])
   const [alice, bob, carol] = agents as [NodeAgent, NodeAgent, NodeAgent]
-  const group = await alice.group.create('night shift')
+  const group = await alice.groups.create('night shift')
   const [bobs, carols] = [await enter(group, bob), await enter(group, carol)]
   await eventually(() => bobs.members.length === 3)
   await bobs.send('note', bytes('all quiet'))
@@ -67,7 +67,7 @@ test('a group outlives its agents, sealed on their disks', async (t) => {
     for (const home of homes) rmSync(home, { recursive: true })
   })
   const [alice, bob] = (await swarm(homes)) as [NodeAgent, NodeAgent]
-  const group = await alice.group.create('archive')
+  const group = await alice.groups.create('archive')
   const bobs = await enter(group, bob)
   const { authenticator } = bobs
   await group.send('note', bytes('before'))
@@ -75,7 +75,7 @@ test('a group outlives its agents, sealed on their disks', async (t) => {
   await alice.close()
   await bob.close()
   await using again = await createAgent({ home: homes[1] as string })
-  const reopened = await again.group.open('archive')
+  const reopened = await again.groups.open('archive')
   assert.equal(reopened.authenticator, authenticator)
   assert.equal(await next(reopened), 'before')
 })

@@ -18,7 +18,7 @@ test('an agent without groups neither opens them nor has their files', async (t)
   await using agent = await createAgent({ home })
   assert.equal(agent.features.list().find(({ name }) => name === 'groups')?.isOpen, false)
   assert.ok(!readdirSync(home).some((name) => name.startsWith('groups')))
-  assert.equal(agent.group, agent.groups)
+  assert.equal(agent.groups, agent.groups)
   assert.ok(!Object.keys(agent).includes('group'))
 })
 

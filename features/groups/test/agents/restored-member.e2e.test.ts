@@ -19,8 +19,8 @@ import { eventually } from '@myelin/testkit'
 
 async function enter(host: Group, guest: NodeAgent): Promise<Group> {
   await host.invite(guest.id)
-  await eventually(async () => (await guest.group.invitations()).length > 0)
-  return await guest.group.join('team')
+  await eventually(async () => (await guest.groups.invitations()).length > 0)
+  return await guest.groups.join('team')
 }
 
 async function next(group: Group): Promise<string | undefined> {
@@ -43,9 +43,9 @@ test('a restored agent comes back into its group when a member asks it in', {
   const bob = await createAgent({ name: 'bob', listen: ['/memory/restored-bob'] })
   const carol = await createAgent({ name: 'carol' })
   for (const agent of [bob, carol])
-    await agent.join(await lost.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await carol.join(await bob.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  const team = await lost.group.create('team', { invites: 'admins' })
+    await agent.join(await lost.invite({ roles: ['member'] }), { roles: ['member'] })
+  await carol.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
+  const team = await lost.groups.create('team', { invites: 'admins' })
   const [bobs, carols] = [await enter(team, bob), await enter(team, carol)]
   await eventually(() => bobs.members.length === 3)
   await saveFolder({ folder: place('lost'), target: place('backup') })
@@ -68,8 +68,8 @@ test('a restored agent comes back into its group when a member asks it in', {
   await carols.invite(bob.id)
   await carols.send('note', utf8Encode('last'))
   assert.equal(await next(bobs), 'last')
-  assert.deepEqual(await bob.group.invitations(), [])
-  const mail = await alice.inbox({ types: ['data'] }).next()
+  assert.deepEqual(await bob.groups.invitations(), [])
+  const mail = await alice.mail.inbox({ types: ['data'] }).next()
   assert.equal(utf8Decode(mail?.payload as Uint8Array), 'meanwhile')
   for (const agent of [alice, bob, carol]) await agent.close()
 })

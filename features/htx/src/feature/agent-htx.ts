@@ -124,7 +124,7 @@ export async function openHtx(host: HtxHost): Promise<OpenHtx & AllDuties> {
 function exposureOf({ fabric, core }: HtxHost): ExposureFacts {
   const isPlain = ({ transport }: PeerInfo) => !quietTransports.includes(transport)
   return {
-    hasStrictPeer: [...fabric.sessions().values()].some(({ peer }) =>
+    hasStrictPeer: [...fabric.sessionsByPeer().values()].some(({ peer }) =>
       peer.addresses.includes(onlyCamouflagedEntry),
     ),
     isRequired: fabric.hiding.isCamouflaged,

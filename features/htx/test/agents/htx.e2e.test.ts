@@ -114,7 +114,7 @@ test('an agent with a ticket talks to the agent behind the site', { skip }, asyn
 test('bundles, vaults and groups travel through the site too', { skip }, async () => {
   await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const payload = new TextEncoder().encode('all well')
-  await bob.bundles?.node.send({
+  await bob.network.bundles?.node.send({
     destination: `dtn://${alice.id}/box`,
     payload,
     lifetimeMs: 60_000,
@@ -127,11 +127,11 @@ test('bundles, vaults and groups travel through the site too', { skip }, async (
   await board.permit(bob.id, [{ may: ['read'] }])
   assert.equal((await bob.vault.join('board')).get('task/1'), 'write')
 
-  const [group, invited] = [await alice.group.create('team'), Promise.withResolvers<void>()]
-  using _ = await bob.group.watch(({ kind }) => kind === 'invited' && invited.resolve())
+  const [group, invited] = [await alice.groups.create('team'), Promise.withResolvers<void>()]
+  using _ = await bob.groups.watch(({ kind }) => kind === 'invited' && invited.resolve())
   await group.invite(bob.id)
   await invited.promise
-  await (await bob.group.join('team')).send('note', payload)
+  await (await bob.groups.join('team')).send('note', payload)
   const { value } = await group.messages().next()
   assert.deepEqual([value?.from, value?.payload], [bob.id, payload])
   assert.deepEqual(

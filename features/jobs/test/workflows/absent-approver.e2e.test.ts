@@ -39,7 +39,7 @@ async function team(t: TestContext, way: Way, url: string | undefined): Promise<
   }
   const start = async (name: string, options: CreateAgentOptions) => {
     const agent = await boot(name, { ...shared, home: `${folder}/${name}`, ...options })
-    if (running) await agent.certificates.enrol(await running.token(name))
+    if (running) await agent.security.certificates.enrol(await running.token(name))
     return agent
   }
   const keeper = await start('keeper', broker ? { jobs: broker } : {})
@@ -114,7 +114,7 @@ for (const { name, skip, url } of stores) {
         const second = await agents.member('second')
         // No keeper can tell the worker there.
         if (url && way === 'a mesh pass')
-          second.access.guard.restraints.put(laptop.id, 'block', undefined, 'by the test')
+          second.security.access.guard.restraints.put(laptop.id, 'block', undefined, 'by the test')
         second.jobs.work('q', order)
         await assert.rejects(job.result(), /"approve" cannot be replayed: .* does not accept/)
       },
@@ -124,7 +124,7 @@ for (const { name, skip, url } of stores) {
 
 test('a pass counts only in its mesh, with its roles, and if it has not ended before the job', async (t) => {
   const text = newKey()
-  const { access } = await scene(t).boot('worker', { mesh: { key: text } })
+  const { access } = (await scene(t).boot('worker', { mesh: { key: text } })).security
   const { agent } = AgentKeys.generate(systemRandom)
   const manages = (key: string, roles: string[], atMs: number) => {
     const opened = MeshKey.fromText(key)

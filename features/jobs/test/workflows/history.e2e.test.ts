@@ -87,7 +87,7 @@ for (const { name, skip, server } of [
     let runs = 0
     hub.jobs.work('q', () => ++runs)
     await eventually(() => runs > 1)
-    hub.access.guard.restraints.put(web.id, 'block', undefined, 'by the test')
+    hub.security.access.guard.restraints.put(web.id, 'block', undefined, 'by the test')
     await eventually(async () => /submit/.test((await schedule.status()).error ?? ''))
   })
 }
@@ -127,7 +127,7 @@ for (const { name, skip, server } of servers) {
     await swarm.revoke(old)
     const list = await laterList(swarm, skip, start)
     const { agent } = await start('new')
-    agent.certificates.verifier?.updateCrl(list)
+    agent.security.certificates.verifier?.updateCrl(list)
     await assert.rejects((await agent.jobs.get(childId)).result(), /certificate_revoked/)
     serve(agent)
     await job.send('second')

@@ -65,9 +65,8 @@ export const roleRules = {
 /** What a session needs of an agent. It takes the agent's handler for `coordination`. */
 export type SessionAgent = Pick<
   Agent,
-  'id' | 'handle' | 'peers' | 'request' | 'send' | 'closeSignal'
-> &
-  Partial<Pick<Agent, 'keep'>>
+  'id' | 'handle' | 'peers' | 'request' | 'send' | 'closeSignal' | 'sessions'
+>
 
 interface Posting {
   readonly ttlMs?: number
@@ -143,7 +142,8 @@ export class Channel implements Disposable {
    * is left alone.
    */
   stayWith(above: AgentId): void {
-    if (!this.signal.aborted && this.#isConnected(above)) this.#kept ??= this.agent.keep?.(above)
+    if (!this.signal.aborted && this.#isConnected(above))
+      this.#kept ??= this.agent.sessions.keep(above)
   }
 
   /** Waits until the condition holds or the monotonic time has come. Throws if the role is stopped. */

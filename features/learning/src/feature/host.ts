@@ -2,7 +2,7 @@
 
 import type { Logger } from '@myelin/base'
 import type { CommandHost } from '@myelin/command'
-import type { Agent, AgentSessions, AgentTopics } from '@myelin/fabric'
+import type { Agent } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { AgentId, TrustStore } from '@myelin/identity'
@@ -24,7 +24,7 @@ export interface TrainingHost extends CommandHost {
   /** Runs an agent in this folder that has no peers, and only serves its dashboard. */
   serveDashboard(home: string): Promise<AsyncDisposable & { link(): Promise<string> }>
   /** Tells the dashboards of the mesh. Never rejects. */
-  shareProgress(topics: AgentTopics, status: StatusUpdate): Promise<void>
+  shareProgress(agent: Pick<Agent, 'topics'>, status: StatusUpdate): Promise<void>
 }
 
 export interface MeshSettings {
@@ -59,8 +59,6 @@ interface CoordinatorCluster extends TrainingCluster {
 }
 
 export interface TrainingAgent extends Agent {
-  readonly sessions: AgentSessions
-  readonly topics: AgentTopics
   readonly trust: TrustStore
   readonly cluster: CoordinatorCluster
   readonly security: {

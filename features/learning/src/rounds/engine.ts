@@ -82,7 +82,7 @@ export async function runRounds<Report>(
 export function trafficMeter(agent: Agent): () => { bytes: number; messages: number } {
   let before = { bytes: 0, messages: 0 }
   return () => {
-    const { bytesSent, bytesReceived, messagesSent, messagesReceived } = agent.traffic()
+    const { bytesSent, bytesReceived, messagesSent, messagesReceived } = agent.stats().traffic
     const { bytes, messages } = before
     before = { bytes: bytesSent + bytesReceived, messages: messagesSent + messagesReceived }
     return { bytes: before.bytes - bytes, messages: before.messages - messages }

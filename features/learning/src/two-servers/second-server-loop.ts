@@ -26,8 +26,7 @@ import { SecondServer } from './second-server.ts'
 
 /** Options of `runSecondServer`. */
 export interface SecondServerOptions {
-  readonly agent: Pick<Agent, 'connect' | 'handle' | 'request' | 'send' | 'watchPeers'> &
-    Partial<Pick<Agent, 'keep'>>
+  readonly agent: Pick<Agent, 'connect' | 'handle' | 'request' | 'send' | 'sessions'>
   /** Signs the key for which workers encrypt. */
   readonly signer: StatementSigner
   /** The first server. No other agent is answered. */
@@ -68,7 +67,7 @@ export async function runSecondServer(options: SecondServerOptions): Promise<voi
     const lost = Promise.withResolvers<void>()
     const stop = () => lost.resolve()
     signal.addEventListener('abort', stop, { once: true })
-    using _peers = agent.watchPeers((event) => {
+    using _peers = agent.sessions.watch((event) => {
       if (event.kind === 'disconnected' && event.agent === coordinator) lost.resolve()
     })
     try {
@@ -76,7 +75,7 @@ export async function runSecondServer(options: SecondServerOptions): Promise<voi
       coordinator = client.coordinator
       await client.registerAgent(metadata)
       // The pool would end the session in a long round, and the coordinator would take this server for gone.
-      using _kept = agent.keep?.(client.coordinator)
+      using _kept = agent.sessions.keep(client.coordinator)
       onReady?.()
       await lost.promise
     } catch (error) {

@@ -20,7 +20,7 @@ test('three workers train one network over sessions', { tags: ['slow'] }, async 
   const working: Promise<void>[] = []
   for (let i = 0; i < 3; i += 1) {
     const worker = await createAgent({ name: `worker-${i}` })
-    const coordinator = await worker.join(await chief.issueJoinToken({ roles: ['worker'] }), {
+    const coordinator = await worker.join(await chief.invite({ roles: ['worker'] }), {
       roles: ['coordinator'],
     })
     working.push(

@@ -19,7 +19,7 @@ import {
   startsIn,
   withoutNumpy,
 } from '@myelin/fixtures/learning/site-samples'
-import { createAgent } from '@myelin/node'
+import { coreOf, createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { dataOf, federation, trustedBy } from './federation.ts'
 
@@ -68,7 +68,9 @@ test('a program runs only when it is approved, and its training is forgotten', s
   await south.kill()
   await using agent = await createAgent({ home: south.home })
   assert.deepEqual(
-    agent.memory.list().map(({ agent }) => agent),
+    coreOf(agent)
+      .peerMemory.list()
+      .map(({ agent }) => agent),
     [lab.id],
   )
 })

@@ -194,7 +194,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
 
   async #obey(peer: AgentId, isHidden: boolean): Promise<void> {
     if (this.#isDark(peer)) return
-    const session = this.#parts.agent().sessions().get(peer)
+    const session = this.#parts.agent().sessionsByPeer().get(peer)
     if (isHidden && session?.transport === tunnelTransportName) this.#declared.add(session)
     if (isHidden) this.#keep(peer)
     else this.#forget(peer)
@@ -258,7 +258,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   }
 
   #isDeclared(peer: AgentId): boolean {
-    const session = this.#parts.agent().sessions().get(peer)
+    const session = this.#parts.agent().sessionsByPeer().get(peer)
     return session !== undefined && this.#declared.has(session)
   }
 

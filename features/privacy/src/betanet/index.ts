@@ -19,8 +19,6 @@ export { betanetAlgorithms } from './algorithms.ts'
 export {
   type BootstrapFault,
   BootstrapGate,
-  /** @deprecated Use `BootstrapGate`. */
-  BootstrapGate as BootstrapDoor,
   betanetPeerId,
   bootstrapTask,
   findSeeds,

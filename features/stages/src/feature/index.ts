@@ -22,7 +22,8 @@ export const stages: Feature<Survey & AllDuties, Record<never, never>, Shape> = 
   dashboardView: {
     title: 'Stages',
     isWanted: ({ fabric }) =>
-      fabric.sessions().size > 0 || fabric.handledTypes.some((type) => type.startsWith('module-')),
+      fabric.sessionsByPeer().size > 0 ||
+      fabric.handledTypes.some((type) => type.startsWith('module-')),
     open: async (survey, host, daemon) =>
       (await import('./stages-view.ts')).stagesView(survey, host, daemon),
   },

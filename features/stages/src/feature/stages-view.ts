@@ -28,7 +28,9 @@ export function stagesView(
   const refusing = new WeakSet<object>()
   const searchConnected = refreshed(clock, listingMs, async () => {
     const sessionOf = (peer: AgentId) => fabric.sessionsWith(peer)[0] ?? {}
-    const peers = [...fabric.sessions().keys()].filter((peer) => !refusing.has(sessionOf(peer)))
+    const peers = [...fabric.sessionsByPeer().keys()].filter(
+      (peer) => !refusing.has(sessionOf(peer)),
+    )
     const { stages, unanswered } = await controlled((control) => survey.search(control, peers))
     for (const { agent, reason } of unanswered)
       if (reason !== 'BASE_DEADLINE') refusing.add(sessionOf(agent))

@@ -54,8 +54,8 @@ describe('a vault without a session', { concurrency: true }, () => {
       // As if they had met before.
       await using ann = await start('ann')
       await using bob = await start('bob')
-      ann.relay?.records.learn(bob.record())
-      bob.relay?.records.learn(ann.record())
+      ann.network.relay?.records.learn(bob.security.record())
+      bob.network.relay?.records.learn(ann.security.record())
     }
     const large = new Uint8Array(300_000).fill(7)
 
@@ -96,8 +96,8 @@ describe('a vault without a session', { concurrency: true }, () => {
     for (const one of [ann, bob])
       await one.join(await courier.invite({ roles: ['member'] }), { roles: ['member'] })
     await Promise.all([trust(ann, bob), trust(bob, ann)])
-    ann.relay?.records.learn(bob.record())
-    bob.relay?.records.learn(ann.record())
+    ann.network.relay?.records.learn(bob.security.record())
+    bob.network.relay?.records.learn(ann.security.record())
     await writeBothWays(ann, bob, 300_000)
   })
 

@@ -8,7 +8,7 @@ import { ok } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { coreOf } from '../../../../packages/node/src/control/known-machines.ts'
+import { coreOf } from '../../../../packages/node/src/core.ts'
 import type { SessionCosts } from '../../../sim/mesh/session-costs.ts'
 import { wireBytes } from './own-network.ts'
 
@@ -30,7 +30,7 @@ let received = 0
 const caller = await start('caller')
 const peers: NodeAgent[] = []
 for (let i = 0; i < plan.peers; i += 1) peers.push(await start(`member-${i}`))
-for (const { id, addresses } of peers) caller.learn({ agent: id, addresses })
+for (const { id, addresses } of peers) caller.sessions.learn({ agent: id, addresses })
 
 const fullHandshakeBytes = await bytesForEach(({ id }) => caller.connect(id))
 const [first] = caller.peers()

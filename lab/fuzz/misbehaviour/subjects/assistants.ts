@@ -30,7 +30,7 @@ export const openAssistants: OpenSubject = async (scene) => {
   let wild: Ask
   const announce = (liar: Liar) => {
     const roster = rosters.get(liar.agent)
-    const session = liar.agent.fabric.sessions().get(scene.agent.id)
+    const session = liar.agent.fabric.sessionsByPeer().get(scene.agent.id)
     if (roster === undefined) return
     const lie = {
       topic: 'myelin/assistants',

@@ -42,14 +42,14 @@ export const openFabric: OpenSubject = async (scene) => {
           scene.find(`${type} of a peer without the right was handled`)
         if (from === ann.id && type === 'json') marks.add(String(payload))
       })
-    agent.subscribe('team/*', ({ from, type }) => {
+    agent.topics.subscribe('team/*', ({ from, type }) => {
       if (wiretap.isLying && mayNotSend(from, type))
         scene.find('a publication without the right was handled')
     })
   }
   scene.preparations.push(prepare)
   prepare(scene.agent)
-  for (const { agent } of scene.liars) agent.subscribe('*', () => {})
+  for (const { agent } of scene.liars) agent.topics.subscribe('*', () => {})
   await useFabric(scene)
   const news = wiretap.secret('news', (id) => scene.isMember(id))
   const trusted = () =>

@@ -139,7 +139,7 @@ async function namesake(scene: Scene, id: string): Promise<Send> {
       [message.epoch, invented].map((one) => ({ id: one, rank: emptyBytes })),
     )
     const bodies = { lineage, state: new ByteWriter().bytes32(lineage).put(state).finish() }
-    const session = insider.fabric.sessions().get(scene.agent.id)
+    const session = insider.fabric.sessionsByPeer().get(scene.agent.id)
     for (const kind of ['lineage', 'state'] as const) {
       const frame = encodeFrame({ ...message, kind, body: bodies[kind] })
       await wiretap.direct(() => session?.request('group-frame', frame, { timeoutMs: answerMs }))

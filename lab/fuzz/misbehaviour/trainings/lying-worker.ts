@@ -108,7 +108,7 @@ function lieAs(
 ): Disposable {
   const earlier = new Map<string, Uint8Array[]>()
   const pass = (session: LastingSession, type: string, bytes: Uint8Array): Uint8Array => {
-    if (fabric.sessions().get(session.peer.agent) !== session) return bytes
+    if (fabric.sessionsByPeer().get(session.peer.agent) !== session) return bytes
     const sent = [...(earlier.get(type) ?? []).slice(-8), new Uint8Array(bytes)]
     earlier.set(type, sent)
     if (!lies()) return bytes

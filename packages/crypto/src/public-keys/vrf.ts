@@ -3,7 +3,7 @@
  * proves that there is no other one for it. Without the key, the value cannot be predicted.
  *
  * ```ts
- * import { proveVrf, verifyVrf } from 'myelin/crypto/vrf'
+ * import { proveVrf, verifyVrf } from '@myelin/crypto/vrf'
  *
  * const secret = new Uint8Array(32).fill(7)
  * const input = new TextEncoder().encode('round 5')

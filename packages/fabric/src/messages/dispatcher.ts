@@ -7,7 +7,12 @@ import { containedFault, type Gate, type SecurityLog, type Verdict } from '@myel
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
 import type { MessageRun } from '@myelin/session/bulk'
-import { featureTypeProblem, isFeatureType, type MessageType, type MessageTypes } from '@myelin/wire'
+import {
+  featureTypeProblem,
+  isFeatureType,
+  type MessageType,
+  type MessageTypes,
+} from '@myelin/wire'
 import { isPieceType, withoutTextMark } from '@myelin/wire/values'
 import type { Drain } from '../drain.ts'
 import {

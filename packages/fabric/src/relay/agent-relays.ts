@@ -26,7 +26,7 @@ const recordTypeName = 'relay-record'
 
 export type RelayAgent = Pick<
   Agent,
-  'id' | 'types' | 'handle' | 'request' | 'peers' | 'watchPeers' | 'keep'
+  'id' | 'types' | 'handle' | 'request' | 'peers' | 'sessions'
 > & {
   learn(peer: KnownPeer): void
   isConnected(agent: AgentId): boolean
@@ -59,7 +59,7 @@ export function serveAsRelay(
       return book.get(agentIdOf(payload))?.encoded ?? new Uint8Array(0)
     }),
   ]
-  const watching = agent.watchPeers((event) => {
+  const watching = agent.sessions.watch((event) => {
     if (event.kind === 'connected') relay.pump(event.peer.agent)
   })
   for (const peer of agent.peers()) relay.pump(peer.agent)
@@ -173,7 +173,7 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
         if (relay === to || relay === agent.id) return []
         if (address !== undefined)
           agent.learn({ agent: relay, addresses: [address], heardFrom: to })
-        return [agent.keep(relay)]
+        return [agent.sessions.keep(relay)]
       })
       return {
         [Symbol.dispose]: () => {
@@ -183,7 +183,7 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
     },
     watch(changed) {
       watchers.add(changed)
-      const watching = agent.watchPeers((event) => {
+      const watching = agent.sessions.watch((event) => {
         if (event.kind === 'connected' && used.has(event.peer.agent)) changed()
         if (event.kind === 'disconnected' && used.has(event.agent)) changed()
       })

@@ -85,7 +85,7 @@ export class Coordinator implements Disposable {
     this.#working = this.#resources.use(new HeldRequests(clock, waitMs))
     this.#resources.use(agent.handle('coordination', (message) => this.#coordinate(message)))
     this.#resources.use(
-      agent.watchPeers((event) => {
+      agent.sessions.watch((event) => {
         if (
           event.kind === 'disconnected' &&
           !agent.peers().some((peer) => peer.agent === event.agent)

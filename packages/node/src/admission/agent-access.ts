@@ -342,7 +342,7 @@ export class AgentAccess {
   }
 
   #sample(): void {
-    const sessions = this.#agent?.sessions() ?? new Map()
+    const sessions = this.#agent?.sessionsByPeer() ?? new Map()
     for (const [agent, session] of sessions) {
       const before = this.#sent.get(agent) ?? { messages: 0, bytes: 0, isResting: false }
       const { isResting } = session

@@ -19,7 +19,8 @@ export function punchesHoles({ configuration, options }: Creation): boolean {
 
 export async function openAgentNat(creation: Creation, holes: Holes): Promise<HolePunching> {
   const { configuration, clock, random, logger } = creation
-  const { fabric, access } = creation.agent()
+  const { fabric, security } = creation.agent()
+  const { access } = security
   await fabric.listen(holesAddress)
   return new HolePunching({
     ...holes,

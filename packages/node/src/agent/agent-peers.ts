@@ -68,7 +68,7 @@ export async function endFormerPeers(
 
 /** A session proves its peer, so the peer's record says where it can be found again. */
 export function rememberPeers(agent: AgentCore, logger: Logger): void {
-  const { fabric, memory, contacts } = agent
+  const { fabric, peerMemory: memory, contacts } = agent
   const failureOf = (id: AgentId) => (error: unknown) =>
     logger.log('warn', 'peer-memory-failed', { agent: id, reason: describeError(error) })
   memory.spare((id) => isChosen(agent, id))
@@ -86,7 +86,11 @@ export function rememberPeers(agent: AgentCore, logger: Logger): void {
 }
 
 /** A peer keeps the name under which it was first met, unless that was only the number of an unnamed agent. */
-function followNaming({ fabric, memory }: AgentCore, agent: AgentId, name: string): void {
+function followNaming(
+  { fabric, peerMemory: memory }: AgentCore,
+  agent: AgentId,
+  name: string,
+): void {
   const claimed = memory.get(agent)?.name ?? ''
   const wasUnnamed = /^agent-\d+$/.test(claimed) && fabric.known(agent)?.name === claimed
   if (wasUnnamed && name !== '' && name !== claimed) fabric.learn({ agent, addresses: [], name })
@@ -96,11 +100,11 @@ export async function rememberPeer(agent: AgentCore, id: AgentId, name = ''): Pr
   const known = agent.fabric.known(id)
   // Members of a cluster may know each other by certificate alone. They displace no other peer.
   const isCertified = () =>
-    agent.memory.hasRoomFor(id) &&
+    agent.peerMemory.hasRoomFor(id) &&
     agent.fabric.peers().some((peer) => peer.agent === id && peer.expiresMs !== undefined)
   if (known === undefined || (agent.trust.get(id) === undefined && !isCertified())) return
   const addresses = withoutOnions(known.addresses)
-  await agent.memory.remember({ ...known, addresses, name: name === '' ? known.name : name })
+  await agent.peerMemory.remember({ ...known, addresses, name: name === '' ? known.name : name })
 }
 
 export function learnAddress(agent: Pick<Fabric, 'learn'>, text: string): void {

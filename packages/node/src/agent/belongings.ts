@@ -128,7 +128,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     engine: options.policyEngine,
     recordOf: (id) => {
       const agent = creation.agent()
-      return agent.fabric.known(id)?.record ?? agent.relay?.records.get(id)
+      return agent.fabric.known(id)?.record ?? agent.network.relay?.records.get(id)
     },
     vouch: (id) => creation.agent().features.vouch(id),
   })

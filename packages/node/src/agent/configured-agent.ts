@@ -5,7 +5,6 @@ import { checkOptions } from '@myelin/base/options'
 import {
   type Agent,
   type AgentMail,
-  type AgentNat,
   type AgentSessions,
   type AgentStats,
   type AgentTopics,
@@ -15,23 +14,15 @@ import {
   Fabric,
   type FabricParts,
   type Handler,
-  mailOf,
-  sessionsOf,
-  statsOf,
-  topicsOf,
-  udpOf,
 } from '@myelin/fabric'
 import type { HealthLine, HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
-import { issueAccessToken, type SecurityLog } from '@myelin/guard'
+import { issueAccessToken } from '@myelin/guard'
 import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '@myelin/identity'
-import type { P2PNode } from '@myelin/libp2p'
-import type { AgentAccess } from '../admission/agent-access.ts'
 import { HomeWatch } from '../admission/home-watch.ts'
 import { SecondRuns } from '../admission/second-runs.ts'
 import { reviewSessions } from '../admission/session-review.ts'
 import { restoreHealth } from '../backup/restore-todo.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord, settingEffects, topicRecords } from '../core.ts'
@@ -42,17 +33,16 @@ import { Contacts } from '../health/contacts.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
 import type { PeerMemory } from '../home/peer-memory.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { AgentResources } from '../resources/agent-resources.ts'
 import { MemoryKeeper } from '../resources/memory-keeper.ts'
 import { AgentHealth } from './agent-health.ts'
-import type { AgentSecurity, ContractMember, OwnMembers, OwnNetwork } from './agent-members.ts'
 import { agentMetrics } from './agent-metrics.ts'
 import { agentNnp } from './agent-nnp.ts'
 import { signEvidence } from './evidence.ts'
 import { type AgentState, featureHost } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
 import { followMeshKey } from './mesh-key-change.ts'
+import type { AgentSecurity, ContractMember, OwnMembers, OwnNetwork } from './node-agent.ts'
 import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
 import { renewSessions } from './session-renewal.ts'
@@ -76,23 +66,20 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   readonly topics: AgentTopics
   readonly udp: AgentUdp
   readonly sessions: AgentSessions
-  readonly network: OwnNetwork
+  /** The start sets the networks that the configuration asks for. */
+  readonly network: { -readonly [Name in keyof OwnNetwork]: OwnNetwork[Name] }
   readonly features: FeatureRunner
   readonly security: AgentSecurity
   readonly metrics: Metrics
   readonly resources: AgentResources
-  readonly discovery: AgentDiscovery
   readonly contacts: Contacts
   readonly [topicRecords]: TopicRecords
   mesh: AgentMesh | undefined
-  relay: AgentRelay | undefined
-  libp2p: P2PNode | undefined
-  nat: AgentNat | undefined
   /** The addresses on which it could not listen as usual. */
   portHealth: readonly HealthLine[] = []
   readonly #state: AgentState
   readonly #health: AgentHealth
-  readonly #homeWatch: HomeWatch
+  readonly homeWatch: HomeWatch
   readonly #opened: AsyncDisposableStack
   #nnp: NnpEndpoint | undefined
   #closing: Promise<void> | undefined
@@ -105,6 +92,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     const { access, certificates, clock, configuration, home, logger, meshTrust, random } = state
     this.fabric = new Fabric(parts)
     const { fabric } = this
+    this.security = this.#securityMembers()
     opened.defer(() => this.features.detach())
     // Publications arrive until the fabric has closed, so this closes after it.
     this[topicRecords] = opened.use(new TopicRecords({ agent: this, clock, logger }))
@@ -128,7 +116,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     )
     const { connectionsMax } = configuration.discovery
     const { trust } = home
-    this.discovery = new AgentDiscovery({
+    const discovery = new AgentDiscovery({
       agent: this,
       trust,
       meshTrust,
@@ -138,14 +126,14 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
       logger,
     })
     fabric.targets.names = this.#nameSearch()
-    this.#homeWatch = opened.use(
+    this.homeWatch = opened.use(
       new HomeWatch({
         ...state,
         path: configuration.home,
         learn: (peer) => fabric.learn(peer),
       }),
     )
-    opened.use(followMeshKey({ ...state, fabric, discovery: this.discovery }))
+    opened.use(followMeshKey({ ...state, fabric, discovery }))
     opened.use(certificates.watchEnrolment(() => renewSessions(fabric, clock)))
     if (certificates.isChecking || certificates.credentials !== undefined)
       opened.use(watchExpiry({ certificates, clock, logger, metrics: this.metrics }))
@@ -160,12 +148,11 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     this.connect = fabric.connect.bind(fabric)
     this.disconnect = fabric.disconnect.bind(fabric)
     this.peers = fabric.peers.bind(fabric)
-    this.mail = mailOf(fabric)
-    this.topics = topicsOf(fabric)
-    this.udp = udpOf(fabric)
-    this.sessions = sessionsOf(fabric)
-    this.network = this.#networkMembers()
-    this.security = this.#securityMembers()
+    this.mail = { ...fabric.mail }
+    this.topics = { ...fabric.topics }
+    this.udp = fabric.udp
+    this.sessions = fabric.sessions
+    this.network = this.#networkMembers(discovery)
   }
 
   get id(): AgentId {
@@ -192,28 +179,12 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     return this.#state.home.trust
   }
 
-  get access(): AgentAccess {
-    return this.#state.access
-  }
-
-  get certificates(): AgentCertificates {
-    return this.#state.certificates
-  }
-
-  get securityLog(): SecurityLog {
-    return this.#state.log
-  }
-
   get [settingEffects](): SettingEffects | undefined {
     return this.#state.settingEffects
   }
 
-  get memory(): PeerMemory {
+  get peerMemory(): PeerMemory {
     return this.#state.memory
-  }
-
-  record(): PeerRecord {
-    return this.#state.record.current()
   }
 
   [publicRecord](): PeerRecord {
@@ -242,7 +213,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   }
 
   stats(): AgentStats {
-    return statsOf(this.fabric)
+    return this.fabric.stats()
   }
 
   // ── Opening and closing ────────────────────────────────────────────────────────────────────────────────
@@ -252,10 +223,6 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     await this.fabric.listen(address)
     await this.#state.publicRecord.settled()
     this.mesh?.announce()
-  }
-
-  refreshHome(): void {
-    this.#homeWatch.refresh()
   }
 
   /** Closes a resource with the agent, before everything that was opened earlier. */
@@ -325,7 +292,8 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
         () => ownHealth(this, state),
         async () => secondRuns.health(),
         async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
-        async () => (this.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
+        async () =>
+          (this.network.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
         async () =>
           (this.mesh?.bounded?.health() ?? []).map((line) => ({ ...line, about: 'mesh' })),
         () => restoreHealth(state.configuration.home),
@@ -335,20 +303,14 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     )
   }
 
-  #networkMembers(): OwnNetwork {
+  #networkMembers(discovery: AgentDiscovery): OwnNetwork {
     const agent = this
     return {
-      discovery: this.discovery,
+      discovery,
       services: (options = {}) => listServices(this, this.#state.clock, options),
-      get relay() {
-        return agent.relay
-      },
-      get libp2p() {
-        return agent.libp2p
-      },
-      get nat() {
-        return agent.nat
-      },
+      relay: undefined,
+      libp2p: undefined,
+      nat: undefined,
       get nnp() {
         return agent.#nnpEndpoint()
       },
@@ -379,7 +341,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
       postQuantumKey: this.#state.binding?.current().fingerprint,
       invitations: () => home.tokens.list(clock.wallMs()),
       withdraw: (invitation) => home.tokens.withdraw(invitation),
-      record: () => this.record(),
+      record: () => this.#state.record.current(),
       evidence: () =>
         signEvidence({
           agent: this,

@@ -38,10 +38,7 @@ export interface SignedEvidence {
 }
 
 export interface EvidenceParts {
-  readonly agent: Pick<
-    AgentCore,
-    'access' | 'certificates' | 'configuration' | 'fabric' | 'securityLog' | 'trust'
-  >
+  readonly agent: Pick<AgentCore, 'security' | 'configuration' | 'fabric' | 'trust'>
   readonly auditLog: AuditLog | undefined
   readonly nowMs: number
   sign(message: Uint8Array): Uint8Array | Promise<Uint8Array>
@@ -55,7 +52,8 @@ export async function signEvidence({
   nowMs,
   sign,
 }: EvidenceParts): Promise<SignedEvidence> {
-  const { configuration, certificates, access, securityLog, trust } = agent
+  const { configuration, trust } = agent
+  const { certificates, access, log: securityLog } = agent.security
   const { runtimeRisksOf } = await import('./runtime-risks.ts')
   const evidence = plain({
     made: new Date(nowMs).toISOString(),

@@ -28,11 +28,11 @@ import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import type { AgentRelay } from '../relay/agent-relay.ts'
 import type { InnerSources } from '../requirements/inner-settings.ts'
-import type { AgentMembers } from './agent-members.ts'
 import { rememberPeer } from './agent-peers.ts'
 import type { Underlay } from './agent-transports.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
+import type { NodeAgent } from './node-agent.ts'
 import type { OwnRecord } from './own-record.ts'
 import type { PublicRecord } from './public-record.ts'
 
@@ -61,7 +61,7 @@ export interface AgentState {
   readonly underlay: Underlay | undefined
   readonly features: readonly AnyFeature[]
   readonly isolation: Isolation | undefined
-  create(options: CreateAgentOptions): Promise<AgentMembers>
+  create(options: CreateAgentOptions): Promise<NodeAgent>
   /** Whether the program keeps the files of the home in a store of its own. */
   readonly hasOwnStore: boolean
   /** Whether the program has given a `policyEngine`. */
@@ -73,7 +73,7 @@ export interface AgentState {
 /** The mesh and the relay are there before any configured feature opens, but not yet for `attach`. */
 interface HostingAgent extends AgentCore {
   readonly mesh: AgentMesh | undefined
-  readonly relay: AgentRelay | undefined
+  readonly network: { readonly relay: AgentRelay | undefined }
   readonly features: Pick<AgentFeatures, 'forgetPeer'>
 }
 
@@ -160,7 +160,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       return agent.mesh?.plain
     },
     get relay() {
-      return agent.relay
+      return agent.network.relay
     },
   }
   return {

@@ -62,7 +62,7 @@ function auditLines({ audit, configuration }: AgentState): FeatureHealth[] {
 
 /** Only about the configured and joined peers that the agent tries to stay connected to. */
 function peerLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {
-  const { fabric, configuration, memory, trust, contacts } = core
+  const { fabric, configuration, peerMemory: memory, trust, contacts } = core
   const wanted = new Set([
     ...peersOf(configuration.peers),
     // A reload adds peers here.

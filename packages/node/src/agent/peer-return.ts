@@ -15,7 +15,10 @@ const pauseMsMin = 250
 const stableMs = 10_000
 
 export interface PeerReturnParts {
-  readonly agent: Pick<AgentCore, 'access' | 'configuration' | 'fabric' | 'memory' | 'trust'> & {
+  readonly agent: Pick<
+    AgentCore,
+    'security' | 'configuration' | 'fabric' | 'peerMemory' | 'trust'
+  > & {
     readonly mesh: AgentMesh | undefined
   }
   readonly clock: Clock
@@ -46,7 +49,7 @@ class PeerReturn implements Disposable {
 
   constructor(parts: PeerReturnParts) {
     this.#parts = parts
-    const { configuration, fabric, memory, mesh } = parts.agent
+    const { configuration, fabric, peerMemory: memory, mesh } = parts.agent
     const { use, bootstrap } = configuration.discovery
     const firstContacts = mesh !== undefined && use.includes('bootstrap') ? bootstrap : []
     this.#configured = new Set(peersOf([...configuration.peers, ...firstContacts]))
@@ -84,7 +87,8 @@ class PeerReturn implements Disposable {
   }
 
   #isMissing(peer: AgentId): boolean {
-    const { access, fabric, memory, mesh, trust } = this.#parts.agent
+    const { fabric, peerMemory: memory, mesh, trust } = this.#parts.agent
+    const { access } = this.#parts.agent.security
     const isNamed = this.#configured.has(peer) || (mesh !== undefined && memory.get(peer)?.isJoined)
     if (isNamed !== true || peer === fabric.id || this.#closing.signal.aborted) return false
     const isAdmitted = trust.get(peer) !== undefined || (mesh !== undefined && access.admitsUnknown)

@@ -47,7 +47,7 @@ export interface Services {
   readonly isPartial?: true
 }
 
-interface ServingAgent extends Pick<AgentCore, 'fabric' | 'access' | 'trust'> {
+interface ServingAgent extends Pick<AgentCore, 'fabric' | 'security' | 'trust'> {
   readonly mesh: AgentMesh | undefined
 }
 
@@ -67,7 +67,8 @@ const servicesRules: OptionRules<ServicesOptions> = {
 
 /** Answers the peers that ask and may receive `mesh-services`. */
 export function tellServices(agent: ServingAgent): void {
-  const { fabric, access } = agent
+  const { fabric } = agent
+  const { access } = agent.security
   fabric.types.register(servicesType())
   fabric.handle(typeName, ({ from }) => {
     const [session] = fabric.sessionsWith(from)
@@ -141,7 +142,8 @@ function ownTypes({ fabric }: ServingAgent): string[] {
 
 /** Connected peers come first, because they are the cheapest to ask. */
 function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[] {
-  const { fabric, trust, mesh, access } = agent
+  const { fabric, trust, mesh } = agent
+  const { access } = agent.security
   const connected = fabric.peers()
   const dark = new Set(connected.filter((one) => one.transport === darkTransportName).map(idOf))
   const addressed = trust.list().filter((one) => fabric.known(one.agent)?.addresses.length)

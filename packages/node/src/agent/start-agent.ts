@@ -44,10 +44,12 @@ export async function startAgent(parts: StartParts): Promise<void> {
   if (hasHome) await agent[topicRecords].open(home.store)
   const isStoreLasting = (options.mailStore ?? mailFileOf(configuration)) !== undefined
   const { promise: started, resolve: setStarted } = Promise.withResolvers<true>()
-  agent.relay = agent.use(await openAgentRelay({ agent, isStoreLasting, started, ...state }))
+  agent.network.relay = agent.use(
+    await openAgentRelay({ agent, isStoreLasting, started, ...state }),
+  )
   tellServices(agent)
   options.prepare?.(named)
-  if (holes !== undefined) agent.nat = agent.use(await openAgentNat(creation, holes))
+  if (holes !== undefined) agent.network.nat = agent.use(await openAgentNat(creation, holes))
   if (configuration.quic.fallBackToTcp)
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
   const addresses = listenAddresses(configuration)
@@ -64,7 +66,8 @@ export async function startAgent(parts: StartParts): Promise<void> {
   } else await listenOnAll({ addresses, listen: (address) => agent.listen(address) })
   const { isolated, offers } = agent.features
   if (isolated !== undefined) await agent.listen(isolated.address)
-  if (agent.libp2p !== undefined) await listenOverLibp2p(agent, agent.libp2p, logger)
+  if (agent.network.libp2p !== undefined)
+    await listenOverLibp2p(agent, agent.network.libp2p, logger)
   for (const address of configuration.nnp.listen) await agent.network.nnp.listen(address)
   for (const peer of configuration.peers) learnAddress(agent.fabric, peer)
   if (AgentMesh !== undefined) {
@@ -75,10 +78,10 @@ export async function startAgent(parts: StartParts): Promise<void> {
     tellLinks(named, agent.fabric.audience)
   }
   await agent.features.start()
-  agent.use(agent.discovery)
-  await agent.discovery.start(introductions)
+  agent.use(agent.network.discovery)
+  await agent.network.discovery.start(introductions)
   const others = options.discoveries ?? []
-  for (const way of waysOf({ ...state, agent, others })) await agent.discovery.start(way)
+  for (const way of waysOf({ ...state, agent, others })) await agent.network.discovery.start(way)
   setStarted(true)
   agent.use(returnToPeers(named, { agent, clock, random }))
   const { mailbox } = agent.fabric

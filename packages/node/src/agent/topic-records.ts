@@ -21,7 +21,7 @@ const form: DocumentForm<string, unknown> = {
 }
 
 export interface TopicRecordParts {
-  readonly agent: Pick<AgentCore, 'access' | 'fabric'> & {}
+  readonly agent: Pick<AgentCore, 'security' | 'fabric'> & {}
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -61,7 +61,8 @@ export class TopicRecords implements TopicMemory, AsyncDisposable {
   }
 
   mayRemember(peer: AgentId): boolean {
-    const { access, fabric } = this.#parts.agent
+    const { fabric } = this.#parts.agent
+    const { access } = this.#parts.agent.security
     if (fabric.hiding.hides(peer) || access.judge.isShut(peer)) return false
     const links = fabric.internals.works.connections.links.all(peer)
     return !links.some(({ session }) => hiddenTransports.includes(session.transport))

@@ -10,7 +10,8 @@ import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { followPassword } from './dial-options.ts'
 
 export function httpRules(configuration: Configuration | PartialConfiguration): HttpRules {
-  const { passwordFile, ...proxy } = { ...configuration.proxy }
+  const own: PartialConfiguration['proxy'] = configuration.proxy
+  const { passwordFile, ...proxy } = { ...own }
   let followed: (() => string) | undefined
   const password =
     passwordFile &&

@@ -18,6 +18,7 @@ import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
 import { readFingerprint } from '../admission/post-quantum-pins.ts'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
+import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { certifiedKeyFault } from '../health/post-quantum-lines.ts'
 import { forgetMailFor } from '../mailbox/removed-mail.ts'
@@ -258,7 +259,7 @@ async function trustAdd(
   if (address !== undefined) {
     agent.sessions.learn({ agent: id, addresses: [address] })
     const known = agent.sessions.known(id)
-    if (known !== undefined) await agent.memory.remember(known)
+    if (known !== undefined) await coreOf(agent).peerMemory.remember(known)
   }
   return { ...entry, roles: rolesOf(agent, entry), ...pinOf(agent, id) }
 }
@@ -330,7 +331,7 @@ async function trustRemove(
   const mail = await forgetMailFor(agent.mail.box, target)
   await agent.trust.remove(target)
   await agent.security.access.postQuantum.pins.remove(target)
-  await agent.memory.forget(target)
+  await coreOf(agent).peerMemory.forget(target)
   await agent.disconnect(target)
   const { peers } = agent.configuration
   const isConfigured = peers.some((address) => splitPeer(address).peer === target)

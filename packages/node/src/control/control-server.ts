@@ -17,6 +17,7 @@ import { NodeError, type RawLines } from '@myelin/feature'
 import { begin, FlowPages, refuseFlow, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, type Listener, TransportError } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
+import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { controlAddress, nearControlAddress } from './control-address.ts'
 import type { Control } from './control-client.ts'
@@ -210,7 +211,7 @@ class ControlConnection {
         takeOver,
         upgrade,
       }
-      if (!this.#isHomeRead) parts.agent.refreshHome()
+      if (!this.#isHomeRead) coreOf(parts.agent).homeWatch.refresh()
       this.#isHomeRead = true
       const result = refuseFlow(method, await parts.methods.get(method)?.call(params, parts))
       const isJson = Object.hasOwn(ownMethods, method) || flowMethods.has(method)

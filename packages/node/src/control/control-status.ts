@@ -2,9 +2,10 @@
 
 import { resolve } from 'node:path'
 import { ownVersion, redactAddresses } from '@myelin/base'
+import { coreOf } from '../core.ts'
 import type { ControlParts } from './control-parts.ts'
 import type { ControlMachine, ControlStatus } from './control-results.ts'
-import { coreOf, knownMachines } from './known-machines.ts'
+import { knownMachines } from './known-machines.ts'
 
 const machinesMax = 1024
 /** Read at the start, because after an upgrade the manifest names a release that this process does not run. */

@@ -16,7 +16,7 @@ import { isLiving } from '@myelin/mesh/basics'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { AgentCore } from '../core.ts'
+import { coreOf } from '../core.ts'
 import type { NameWait } from '../discovery/name-search.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { commandPrograms } from '../programs/command-programs.ts'
@@ -68,7 +68,8 @@ function isKnown(agent: NodeAgent, id: AgentId): boolean {
 }
 
 /** A mesh stores no trust. A member that is away after a restart is known by its address alone. */
-function mayShowPass({ configuration, memory, security }: NodeAgent, id: AgentId): boolean {
+function mayShowPass(agent: NodeAgent, id: AgentId): boolean {
+  const { configuration, peerMemory: memory, security } = coreOf(agent)
   const isRemembered = memory.get(id) !== undefined && !security.access.isRemoved(id)
   return isRemembered && configuration.mesh.admission !== 'ignore'
 }
@@ -109,7 +110,7 @@ export function isNamePending(agent: NodeAgent, written: string, wait: NameWait 
 }
 
 function targetsOf(agent: NodeAgent): Fabric['targets'] {
-  return (agent as NodeAgent & Pick<AgentCore, 'fabric'>).fabric.targets
+  return coreOf(agent).fabric.targets
 }
 
 /** A decision about an agent may be meant for one that has gone, so every trusted claimant counts. */

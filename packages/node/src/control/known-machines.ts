@@ -8,7 +8,7 @@ import type { Session } from '@myelin/session'
 import { tunnelTarget } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { type KnownAgent, knownAgents } from '../agent/topology.ts'
-import type { AgentCore } from '../core.ts'
+import { coreOf } from '../core.ts'
 import type { Contact } from '../health/contacts.ts'
 import { knownName } from './known-name.ts'
 
@@ -31,8 +31,8 @@ export interface KnownMachine {
 
 /** Those that are connected, trusted or found, and the `others`. */
 export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = []): KnownMachine[] {
-  const { fabric, contacts, memory } = coreOf(agent)
-  const sessions = fabric.sessions()
+  const { fabric, contacts, peerMemory: memory } = coreOf(agent)
+  const sessions = fabric.sessionsByPeer()
   const found = new Map(
     knownAgents(agent).flatMap((one) => (one.state === 'left' ? [] : [[one.agent, one]])),
   )
@@ -54,11 +54,6 @@ export function knownMachines(agent: NodeAgent, others: readonly AgentId[] = [])
       contact,
     }
   })
-}
-
-/** Every agent has these parts, but they are no part of its public type. */
-export function coreOf(agent: NodeAgent): AgentCore {
-  return agent as unknown as AgentCore
 }
 
 /** A loopback address says little about where a peer is, and that of a tunnel nothing. */

@@ -11,6 +11,7 @@ import {
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
 import { controlOf } from '@myelin/feature/methods'
 import { isDefault } from '../configuration/defaults.ts'
+import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'
 import { refuseIfOffInFipsMode } from '../features/feature-list.ts'
@@ -77,7 +78,7 @@ export async function callControlMethod<Name extends ControlMethod>(
     ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
     : unknownMethod(table)
   if (problem !== undefined) throw parameterFault(problem)
-  parts.agent.refreshHome()
+  coreOf(parts.agent).homeWatch.refresh()
   return (await method?.call(params, parts)) as ControlMethods[Name]['result']
 }
 

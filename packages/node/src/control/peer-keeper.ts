@@ -2,11 +2,11 @@
 // others. The package fabric keeps the connections.
 
 import { describeError, type Logger } from '@myelin/base'
-import type { Agent } from '@myelin/fabric'
+import type { AgentSessions } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 
 export interface PeerKeeperParts {
-  readonly agent: Pick<Agent, 'keep'>
+  readonly agent: Pick<AgentSessions, 'keep'>
   readonly logger: Logger
 }
 

@@ -7,6 +7,7 @@ import type { NodeAgent } from '../agent/node-agent.ts'
 import { mailCalls } from '../control/control-mail.ts'
 import { statusOf } from '../control/control-status.ts'
 import { PeerNames } from '../control/peer-names.ts'
+import { coreOf } from '../core.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import { showDeadLetter } from './dead-letter-list.ts'
 
@@ -32,7 +33,7 @@ export function daemonConsole(agent: NodeAgent, clock: Clock): AgentConsole {
   }
   return {
     look: async () => {
-      agent.refreshHome()
+      coreOf(agent).homeWatch.refresh()
       const { lines } = await agent.health()
       const { name, version = '', machines = [] } = statusOf(parts)
       const names = new PeerNames(agent)

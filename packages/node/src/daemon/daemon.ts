@@ -21,9 +21,8 @@ import { connectControl } from '../control/control-client.ts'
 import { ControlListeners, type NamedMessage } from '../control/control-listeners.ts'
 import type { ReloadOutcome } from '../control/control-results.ts'
 import { type ControlServer, daemonRuns, serveControl } from '../control/control-server.ts'
-import { coreOf } from '../control/known-machines.ts'
 import { PeerKeeper } from '../control/peer-keeper.ts'
-import { type AgentCore, settingEffects } from '../core.ts'
+import { coreOf, settingEffects } from '../core.ts'
 import { createAgent } from '../create-agent.ts'
 import { type Door, openDoor } from '../door/serve-door.ts'
 import { runnerOf } from '../features/agent-features.ts'
@@ -116,7 +115,7 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
       listeners = answerUsualTypes(created, options.show)
     },
   })
-  const keeper = new PeerKeeper({ agent, logger })
+  const keeper = new PeerKeeper({ agent: agent.sessions, logger })
   const reload = reloader({ ...options, agent, keeper, clock })
   let control: ControlServer
   let services: AsyncDisposable | undefined
@@ -202,7 +201,7 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     const { pins } = agent.security.access.postQuantum
     await endFormerPeers(trust, { peers: next.peers, relay: agent.configuration.relay })
     await addTrust({ trust, pins, guard, clock, logger }, [], next.peers)
-    for (const address of next.peers) learnAddress(agent, address)
+    for (const address of next.peers) learnAddress(agent.sessions, address)
     for (const peer of before) {
       if (after.has(peer)) continue
       keeper.drop(peer)
@@ -243,7 +242,9 @@ async function shutDown(parts: RunningParts): Promise<void> {
 /** The configured peers, and those whose swarm was joined with a token, and no others. */
 function peersToKeep(agent: NodeAgent): ReadonlySet<AgentId> {
   const configured = peersOf(agent.configuration.peers)
-  const joined = agent.memory.list().flatMap((peer) => (peer.isJoined ? [peer.agent] : []))
+  const joined = coreOf(agent)
+    .peerMemory.list()
+    .flatMap((peer) => (peer.isJoined ? [peer.agent] : []))
   const isTrusted = (peer: AgentId) => peer !== agent.id && agent.trust.get(peer) !== undefined
   return new Set([...configured, ...joined].filter(isTrusted))
 }
@@ -263,7 +264,7 @@ export function answerUsualTypes(agent: NodeAgent, show?: DaemonOptions['show'])
 
 function addUnlessThere(agent: NodeAgent, type: string, handler: Handler<unknown>): void {
   // `agent.handle` would wrap the handler, and hide its mark.
-  const { fabric } = agent as unknown as AgentCore
+  const { fabric } = coreOf(agent)
   try {
     fabric.handle(type, forPeersOnly(handler))
   } catch (error) {

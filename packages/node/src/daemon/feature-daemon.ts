@@ -68,7 +68,7 @@ export function featureDaemon(
       return [{ name: 'machines', title: 'Machines', view }, ...(await runnerOf(agent).supplied())]
     },
     watchWork: () => {
-      const board = new ProgressBoard(agent.topics, () => clock.wallMs())
+      const board = new ProgressBoard(agent, () => clock.wallMs())
       const named = () =>
         board.list(clock.wallMs()).map((one) => ({ ...one, name: knownName(agent, one.agent) }))
       return {

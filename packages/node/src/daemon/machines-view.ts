@@ -52,7 +52,8 @@ export function machinesView(control: ControlParts): DashboardView {
 
 async function reach(agent: NodeAgent, action: string, machine: MachineReport): Promise<string> {
   const { id, name } = machine
-  if (action === 'ping') return `${name} has answered in ${roundTripText(await agent.ping(id))}.`
+  if (action === 'ping')
+    return `${name} has answered in ${roundTripText(await agent.sessions.ping(id))}.`
   if (action !== 'connect') throw new Error(`there is no action "${action}"`)
   await agent.connect(id)
   return `${name} is connected.`

@@ -27,19 +27,19 @@ const freshMs = 3_600_000
 
 /** Tells connected agents that subscribe. Failures do not matter, because the next one follows. */
 export async function shareProgress(
-  agent: Pick<Agent, 'publish'>,
+  agent: Pick<Agent, 'topics'>,
   status: StatusUpdate,
 ): Promise<void> {
   const options = { type: 'status-update', ifUnheard: 'ignore' } as const
-  await agent.publish(progressTopic, status, options).catch(() => {})
+  await agent.topics.publish(progressTopic, status, options).catch(() => {})
 }
 
 export class ProgressBoard implements Disposable {
   readonly #works = new RecentMap<string, SharedProgress>(worksMax)
   readonly #subscription: Disposable
 
-  constructor(agent: Pick<Agent, 'subscribe'>, wallMs: () => number) {
-    this.#subscription = agent.subscribe<StatusUpdate>(progressTopic, (message) => {
+  constructor(agent: Pick<Agent, 'topics'>, wallMs: () => number) {
+    this.#subscription = agent.topics.subscribe<StatusUpdate>(progressTopic, (message) => {
       if (message.type !== 'status-update') return
       const { taskId: work = '', state, detail = '', progress = 0 } = message.payload
       const key = `${message.from} ${work}`

@@ -11,7 +11,10 @@ import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { gossip } from './gossip.ts'
 
 export interface WaysParts {
-  readonly agent: { readonly mesh: AgentMesh | undefined; readonly libp2p: P2PNode | undefined }
+  readonly agent: {
+    readonly mesh: AgentMesh | undefined
+    readonly network: { readonly libp2p: P2PNode | undefined }
+  }
   readonly configuration: Configuration
   /** Methods of the program's own. Each replaces the built-in one with its name. */
   readonly others: readonly Discovery[]
@@ -32,7 +35,7 @@ export function waysOf(parts: WaysParts): Discovery[] {
       start: async (host) => (await import('./mdns-network.ts')).mdnsOfMachine(parts).start(host),
     }),
     gossip: () => agent.mesh && gossip(agent.mesh),
-    dht: () => agent.libp2p?.discovery,
+    dht: () => agent.network.libp2p?.discovery,
   }
   // Multicast shows every device of the network that there is an agent.
   const used = discovery.use.filter((name) => name !== 'mdns' || !configuration.htx.isRequired)

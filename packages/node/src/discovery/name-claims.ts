@@ -105,7 +105,9 @@ export class NameClaims {
     const members = (mesh?.members() ?? []).filter(({ state }) => !hasEnded(state))
     const found = mesh?.bounded?.names.claimants(name) ?? []
     const named = [...trust.list(), ...members, ...found].filter((one) => isIt(one.name))
-    const connected = [...fabric.sessions().keys()].filter((id) => this.#isConnectedAs(id, name))
+    const connected = [...fabric.sessionsByPeer().keys()].filter((id) =>
+      this.#isConnectedAs(id, name),
+    )
     return [
       ...new Set([...fabric.targets.named(isIt), ...named.map((one) => one.agent), ...connected]),
     ]

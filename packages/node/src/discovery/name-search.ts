@@ -125,7 +125,7 @@ export class NameSearch implements NameResolver {
     await names.lookUp(name)
     while (
       !names.isAnswered(name) &&
-      agent.fabric.sessions().size > 0 &&
+      agent.fabric.sessionsByPeer().size > 0 &&
       clock.monotonicMs() < endMs
     ) {
       await sleep(clock, limits.lookupPauseMs, agent.fabric.closeSignal)

@@ -9,7 +9,7 @@ import { peerFault } from '@myelin/feature'
 import { type ByteStream, ipc } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { controlLingerMs } from '../control/limits.ts'
-import type { AgentCore } from '../core.ts'
+import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { programsOf } from '../programs/agent-programs.ts'
 import { overlay } from '../programs/overlay.ts'
@@ -34,7 +34,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
   let vacated = Promise.withResolvers<void>()
   let isClosing = false
   // An owner who has lowered the limit for messages does not want larger ones in pieces.
-  const { messageBytesMax } = (agent as unknown as AgentCore).configuration.limits
+  const { messageBytesMax } = coreOf(agent).configuration.limits
   const extensions = messageBytesMax < packetPayloadBytesMax ? [] : ['pieces']
   if (agent.mesh !== undefined) extensions.push('mesh')
   const narrowed = (rights: DoorRights): Admitted => {
@@ -76,7 +76,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       agent: own,
       logger,
       extensions,
-      drain: (agent as unknown as AgentCore).fabric.drain,
+      drain: coreOf(agent).fabric.drain,
       readWaiting: directReadOf(stream),
       onGreeted: () => isShared && local.programs.noteSharing(),
       identify: (id) => sender.identify(id),

@@ -52,7 +52,7 @@ export async function runningCertificate(
     return await enrolledLines({ held, trust }, { store, nowMs, refusal, isRunning: true })
   const mend = settings.chainFile
     ? replaceFile
-    : 'pass a new certificate to agent.certificates.show()'
+    : 'pass a new certificate to agent.security.certificates.show()'
   return [...certificateLines(chain, { nowMs, mend }), ...refusalLines(refusal, mend)]
 }
 

@@ -332,7 +332,7 @@ export class AgentMesh implements AsyncDisposable {
   }
 
   #describe() {
-    const { name, addresses, sequence } = this.#parts.agent.record()
+    const { name, addresses, sequence } = this.#parts.agent.security.record()
     const callable = addresses.filter(isCallable)
     const position = ownPosition(this.#parts.configuration)
     // Routes and mixes need a full list, and a bounded view would publish the offer as a topic.

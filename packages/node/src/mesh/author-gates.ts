@@ -35,14 +35,14 @@ export class AuthorGates {
   }
 
   #give(delivery: Delivery, to: AboutHandler | undefined): boolean {
-    const gate = this.#agent.access.judge.gateOf(delivery.author)
+    const gate = this.#agent.security.access.judge.gateOf(delivery.author)
     if (gate !== undefined)
       this.#agent.fabric.receive(new Told(delivery), delivery.author, gate, to)
     return gate !== undefined
   }
 
   #isMendable(author: AgentId): boolean {
-    const judgement = this.#agent.access.judge.of(author)
+    const judgement = this.#agent.security.access.judge.of(author)
     return !judgement.isAdmitted && isMendable(judgement.reason)
   }
 }

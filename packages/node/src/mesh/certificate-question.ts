@@ -22,13 +22,15 @@ type Asker = Pick<Fabric, 'types' | 'request'>
 
 /** Answers the question, until disposed. */
 export function serveCertificates(
-  agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric'>,
+  agent: Pick<AgentCore, 'security' | 'fabric'>,
   type: CertificateQuestion,
   fetching?: Fetching,
 ): Disposable {
   registerBytes(agent.fabric, type)
   const shownBy = (id: AgentId) =>
-    id === agent.fabric.id ? agent.certificates.credentials : agent.access.judge.credentialsOf(id)
+    id === agent.fabric.id
+      ? agent.security.certificates.credentials
+      : agent.security.access.judge.credentialsOf(id)
   return agent.fabric.handle(type, ({ payload }: { payload: Uint8Array }) =>
     answerAbout(payload, fetching, (id) => shownBy(id)?.encoded),
   )

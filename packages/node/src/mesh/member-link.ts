@@ -106,7 +106,7 @@ export class MemberLink implements Disposable {
     const { agent, membership } = this.#parts
     for (const { agent: id, transport } of agent.fabric.peers())
       if (transport !== darkTransportName) this.#connected(id)
-    const known = agent.memory.list().filter((peer) => this.canCall(peer.agent))
+    const known = agent.peerMemory.list().filter((peer) => this.canCall(peer.agent))
     const joined = known.filter(({ isJoined }) => isJoined)
     // A member that connects to us may not know our current address yet, so we also connect to those that we knew.
     for (const { agent: id } of this.#isBounded
@@ -118,7 +118,7 @@ export class MemberLink implements Disposable {
   /** An agent that does not know us would refuse us and count the attempt as suspicious. */
   canCall(id: AgentId): boolean {
     return this.#parts.home.trust.get(id) === undefined
-      ? this.#parts.agent.access.admitsUnknown
+      ? this.#parts.agent.security.access.admitsUnknown
       : this.#mayBeTold(id)
   }
 
@@ -131,7 +131,7 @@ export class MemberLink implements Disposable {
     const taken = this.#parts.membership().receive(from, payload)
     if (taken.ok || taken.fault === 'peer_muted') return
     const [kind, severity, detail] = ['membership-invalid', 'warning', taken.fault] as const
-    this.#parts.agent.securityLog.record({ kind, severity, agent: from, detail })
+    this.#parts.agent.security.log.record({ kind, severity, agent: from, detail })
   }
 
   #reportOtherView(): (message: Message) => void {
@@ -147,14 +147,16 @@ export class MemberLink implements Disposable {
   /** Our own rules may keep a peer out of the mesh, because a relay, for example, need not be a member. */
   #mayBeTold(id: AgentId): boolean {
     const { agent } = this.#parts
-    const roles = agent.access.judge.storedRoles(id)
+    const roles = agent.security.access.judge.storedRoles(id)
     return (
-      roles === undefined || allows(agent.access.guard.rules.policy, roles, 'receives', this.#type)
+      roles === undefined ||
+      allows(agent.security.access.guard.rules.policy, roles, 'receives', this.#type)
     )
   }
 
   #mayExchange(id: AgentId): boolean {
-    const { access, fabric } = this.#parts.agent
+    const { fabric } = this.#parts.agent
+    const { access } = this.#parts.agent.security
     if (!fabric.isConnected(id)) return this.canCall(id)
     const mayHear = fabric.audience.includes(id, { type: this.#type }) === true
     return mayHear && access.judge.gateOf(id)?.maySend(this.#type) === true
@@ -188,7 +190,8 @@ export class MemberLink implements Disposable {
 
   #trustChanged(id: AgentId, change: TrustChange): void {
     // A bounded view meets few members again, and a pass that it saw a month ago has long been renewed.
-    if (change === 'lapsed' && this.#isBounded && this.#parts.agent.access.admitsUnknown) return
+    if (change === 'lapsed' && this.#isBounded && this.#parts.agent.security.access.admitsUnknown)
+      return
     if (change !== 'added') {
       this.#evicted.take(id, () => true)
       this.#parts.membership().evict(id)

@@ -264,7 +264,8 @@ export class MeshGossip implements Disposable {
   #deliver(delivery: Delivery, topic: string, handler: PublicationHandler<unknown>): void {
     const { author, envelope } = delivery
     const { type } = envelope
-    const { access, fabric } = this.#parts.agent
+    const { fabric } = this.#parts.agent
+    const { access } = this.#parts.agent.security
     const about = resourceOfTopic(topic)
     const numbers = decodeNumbers(envelope.id)
     const position = numbers && { ...numbers, topic, type }
@@ -288,14 +289,14 @@ export class MeshGossip implements Disposable {
     if (kind === 'question') {
       const answer = { ...this.#numbers.position(topic, type), kind: 'answer' } as const
       this.#sender.send(from, encodePositionMessage(answer), subject)
-    } else if (this.#parts.agent.access.judge.gateOf(from)?.maySend(type, subject.about))
+    } else if (this.#parts.agent.security.access.judge.gateOf(from)?.maySend(type, subject.about))
       this.#gaps.answered(from, message)
   }
 
   #refused(by: AgentId, fault: GossipFault): void {
     if (isHarmless.has(fault)) return
     const [kind, severity] = ['gossip-invalid', 'warning'] as const
-    this.#parts.agent.securityLog.record({ kind, severity, agent: by, detail: fault })
+    this.#parts.agent.security.log.record({ kind, severity, agent: by, detail: fault })
   }
 
   async #publish(to: Uint8Array, type: string, payload: unknown, topic?: string): Promise<number> {
@@ -337,8 +338,8 @@ export class MeshGossip implements Disposable {
     const subject = this.#subjectOf(content)
     const inSession = agent.fabric.audience.includes(peer, subject)
     if (inSession !== undefined) return inSession
-    const roles = agent.access.judge.storedRoles(peer)
-    const { policy } = agent.access.guard.rules
+    const roles = agent.security.access.judge.storedRoles(peer)
+    const { policy } = agent.security.access.guard.rules
     return roles === undefined
       ? canCall(peer)
       : allows(policy, roles, 'receives', subject.type, subject.about)

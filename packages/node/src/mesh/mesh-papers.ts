@@ -64,7 +64,7 @@ export class MeshPapers implements Disposable {
   /** Asks about every member, also about the known ones, so that no question shows which is wanted. */
   async fetchAll(): Promise<void> {
     const { agent, clock, membership } = this.#parts
-    const { judge } = agent.access
+    const { judge } = agent.security.access
     if (clock.monotonicMs() < this.#nextRoundMs) return
     this.#nextRoundMs = clock.monotonicMs() + roundMs
     for (const { agent: id, state } of membership.members()) {
@@ -80,7 +80,7 @@ export class MeshPapers implements Disposable {
 
   async #search(id: AgentId, forwarder: AgentId | undefined): Promise<boolean> {
     const { agent, records } = this.#parts
-    const { judge } = agent.access
+    const { judge } = agent.security.access
     await records.get(id, forwarder)
     judge.forget(id)
     if (judge.of(id).isAdmitted) return true

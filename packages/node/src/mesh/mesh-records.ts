@@ -70,7 +70,7 @@ export class MeshRecords implements Disposable {
 
   #known(id: AgentId): PeerRecord | undefined {
     return id === this.#agent.fabric.id
-      ? this.#agent.record()
+      ? this.#agent.security.record()
       : this.#agent.fabric.known(id)?.record
   }
 

@@ -3,7 +3,7 @@
 import { SharedTypes } from '@myelin/door'
 import { LocalPrograms } from '@myelin/fabric/local'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { AgentCore } from '../core.ts'
+import { coreOf } from '../core.ts'
 import { commandPrograms } from './command-programs.ts'
 import { membersOf } from './program-members.ts'
 
@@ -19,7 +19,7 @@ const byAgent = new WeakMap<object, AgentPrograms>()
 export function programsOf(agent: NodeAgent): AgentPrograms {
   const known = byAgent.get(agent)
   if (known !== undefined) return known
-  const { fabric } = agent as unknown as AgentCore
+  const { fabric } = coreOf(agent)
   // The span of a handler is recorded by the program that runs it.
   const shared = new SharedTypes({ handle: fabric.handle.bind(fabric), mail: agent.mail })
   const programs = new LocalPrograms(fabric, shared)

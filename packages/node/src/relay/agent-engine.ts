@@ -26,7 +26,7 @@ const certificateCheckMs = 5_000
 
 export interface AgentEngineParts
   extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
-  readonly agent: Pick<AgentCore, 'access' | 'certificates' | 'fabric' | typeof publicRecord>
+  readonly agent: Pick<AgentCore, 'security' | 'fabric' | typeof publicRecord>
   readonly configuration: Configuration
   readonly records: RecordBook
   readonly clock: Clock
@@ -128,7 +128,9 @@ function useEngine(engine: MailEngine, parts: AgentEngineParts): AsyncDisposable
       checkMs: certificateCheckMs,
       // A restored copy would replace the newer certificate of an original that still runs.
       current: () =>
-        agent.access.judge.isHeld ? undefined : agent.certificates.credentials?.encoded,
+        agent.security.access.judge.isHeld
+          ? undefined
+          : agent.security.certificates.credentials?.encoded,
       publish: async (encoded) => await engine.tellCertificate?.(id, encoded),
     }),
   )

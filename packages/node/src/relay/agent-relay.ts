@@ -115,7 +115,9 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const { agent, configuration, home, clock, random } = parts
   // The book reads its notes only at the start, so a store that ends with the agent needs none.
   const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
-  const records = new RecordBook(store, clock, (record) => agent.access.judge.accepts(record))
+  const records = new RecordBook(store, clock, (record) =>
+    agent.security.access.judge.accepts(record),
+  )
   records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
   agent.fabric.hiding.storedRecord = (id) => records.get(id)
   await using opened = new AsyncDisposableStack()
@@ -157,7 +159,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
       if (change === 'lapsed' && ids.includes(id)) trustRelay(agent, id, clock).catch(() => {})
     }),
   )
-  const { judge } = agent.access
+  const { judge } = agent.security.access
   const recordOf = (id: AgentId) => (judge.isHeld || judge.isShut(id) ? undefined : records.get(id))
   const recipients = (search: (id: AgentId) => Promise<unknown>): RecipientCheck => {
     const changed = (id: AgentId): void => agent.fabric.mailbox.pathsChanged(id)
@@ -237,7 +239,7 @@ function openService({ agent, configuration, home, clock, random, logger }: Agen
     store,
     limits,
     serves: (id) => {
-      const { judge: admission } = agent.access
+      const { judge: admission } = agent.security.access
       // Trust by a mesh pass is not stored. Asking for its rights finds the pass in its stored record.
       if (home.trust.get(id) === undefined) admission.grantOf(id)
       return (home.trust.get(id)?.roles.length ?? 0) > 0 && !admission.isShut(id)
@@ -268,11 +270,11 @@ function readRelay(metrics: Metrics, relay: MailRelay): void {
 
 /** The relay may keep and deliver mail for this agent. Other rights need another reason, such as a mesh pass. */
 async function trustRelay(
-  { trust, access }: RelayHost,
+  { trust, security }: RelayHost,
   relay: AgentId,
   clock: Clock,
 ): Promise<void> {
-  if (trust.get(relay) !== undefined || access.guard.isBlocked(relay)) return
+  if (trust.get(relay) !== undefined || security.access.guard.isBlocked(relay)) return
   const addedMs = clock.wallMs()
   await trust.add({ agent: relay, roles: ['relay'], source: 'configuration', addedMs })
 }

@@ -23,10 +23,7 @@ const innocent: ReadonlySet<SealedIntakeFault> = new Set([
 ])
 
 export interface RelayHost
-  extends Pick<
-    AgentCore,
-    'access' | 'certificates' | 'fabric' | 'metrics' | typeof publicRecord | 'securityLog' | 'trust'
-  > {
+  extends Pick<AgentCore, 'security' | 'fabric' | 'metrics' | typeof publicRecord | 'trust'> {
   readonly mesh: AgentMesh | undefined
 }
 
@@ -62,10 +59,12 @@ export function askRelay(agent: RelayHost, peer: AgentId, about: AgentId): Promi
 
 /** A `CertificateSearch` that calls `find` only if a certificate can reverse a refusal. */
 export async function learnCertificate(
-  { access: { judge }, certificates }: RelayHost,
+  { security }: RelayHost,
   about: AgentId,
   find: () => Promise<Credentials | undefined>,
 ): Promise<boolean> {
+  const { certificates } = security
+  const { judge } = security.access
   if (!isUnproved(judge.of(about))) return false
   const credentials = await find().catch(() => 'unanswered' as const)
   if (credentials === 'unanswered') return true
@@ -115,7 +114,8 @@ export async function openIntake(
 }
 
 /** Strangers lack a certificate too, and must not take up room. */
-function lacksCertificate({ access, trust }: RelayHost, sender: AgentId): boolean {
+function lacksCertificate({ security, trust }: RelayHost, sender: AgentId): boolean {
+  const { access } = security
   const judged = access.judge.of(sender)
   if (judged.isAdmitted) return false
   if (judged.reason === 'certificate_missing') return trust.get(sender) !== undefined
@@ -131,7 +131,8 @@ export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts)
 }
 
 /** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
-function hasOwnLapse({ certificates: { peers, credentials }, fabric }: RelayHost): boolean {
+function hasOwnLapse({ security, fabric }: RelayHost): boolean {
+  const { peers, credentials } = security.certificates
   const judged =
     credentials && peers.counts(credentials) ? peers.judge(fabric.id, credentials) : undefined
   return judged?.isValid === false && isLapse(judged.refusal.reason)
@@ -148,9 +149,9 @@ export async function take(
   { bringer, isMixed = false, search }: Origin,
   { agent, mailKeys: keys, clock, defer }: IntakeParts,
 ): Promise<string | undefined> {
-  const { securityLog } = agent
+  const { log: securityLog } = agent.security
   const { mailbox, id: self } = agent.fabric
-  const { guard, judge } = agent.access
+  const { guard, judge } = agent.security.access
   // Its keeper brings it again.
   if (judge.isHeld) return 'mail_no_room'
   let stranger: AgentId | undefined

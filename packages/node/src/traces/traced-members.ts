@@ -43,9 +43,6 @@ export function traceMembers(whole: object): void {
     publish: whileTracing(publish, topics.publish),
     subscribe: handling(topics.subscribe),
   }
-  // An own agent has these two under their earlier names too.
-  for (const name of ['publish', 'subscribe'] as const)
-    if (Reflect.get(agent, name) === topics[name]) Reflect.set(agent, name, agent.topics[name])
   replaceMesh(agent, (mesh) =>
     overlay(mesh, {
       anycast: sending('request', mesh.anycast.bind(mesh)),

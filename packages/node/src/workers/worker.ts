@@ -11,7 +11,7 @@ import { type PostQuantumPin, PostQuantumPins } from '../admission/post-quantum-
 import { reportSending } from '../agent/closing-progress.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { dialOptions } from '../configuration/dial-options.ts'
-import { coreOf } from '../control/known-machines.ts'
+import { coreOf } from '../core.ts'
 import { createAgent } from '../create-agent.ts'
 import type { AgentWorkerModule } from './agent-workers.ts'
 import type { FromWorker, ToWorker, TrustChange, WorkerStart } from './worker-messages.ts'

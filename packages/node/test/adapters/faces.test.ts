@@ -29,11 +29,11 @@ test('the builder makes agents that send messages, answer and read a stream', as
     .build()
   await using other = await new NeuralCommBuilder().encryption(Encryption.Aes256Gcm).build()
   await assert.rejects(
-    other.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    other.agent.join(await comm.agent.invite({ roles: ['member'] }), { roles: ['member'] }),
     /suite/i,
   )
   await using worker = await new NeuralCommBuilder().encryption().build()
-  await worker.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), {
+  await worker.agent.join(await comm.agent.invite({ roles: ['member'] }), {
     roles: ['member'],
   })
   assert.match(worker.agent.peers()[0]?.security ?? '', /chacha20-poly1305/)
@@ -73,8 +73,10 @@ test('two communication layers that only know how to look find each other', asyn
   one.agent.handle(MessageType.TaskAssignment, ({ payload }) => payload)
   const found = Promise.withResolvers<AgentId>()
   await using other = await build()
-  using _watching = other.agent.discovery.watch(({ found: { agent } }) => found.resolve(agent))
-  const [already] = other.agent.discovery.snapshot().agents
+  using _watching = other.agent.network.discovery.watch(({ found: { agent } }) =>
+    found.resolve(agent),
+  )
+  const [already] = other.agent.network.discovery.snapshot().agents
   const target = already?.agent ?? (await found.promise)
   assert.equal(target, one.agent.id)
   const task = { taskId: '1', kind: 'add', round: 1, parameters: {}, body: bytes('2 + 2') }
@@ -90,8 +92,8 @@ test('the distributed table and datagrams are one call each', { tags: ['slow'] }
     .transport(Transport.Tcp, Transport.Udp)
     .discovery(DiscoveryMethod.Dht)
     .build()
-  assert.ok(layer.agent.libp2p)
-  assert.equal(layer.agent.datagramAddresses.length, 1)
+  assert.ok(layer.agent.network.libp2p)
+  assert.equal(layer.agent.udp.addresses.length, 1)
 })
 
 test('every transport by its name carries messages', async () => {
@@ -100,7 +102,7 @@ test('every transport by its name carries messages', async () => {
     await using comm = await new NeuralCommBuilder().transport(address).build()
     comm.agent.handle(MessageType.Data, ({ payload }) => payload)
     await using other = await new NeuralCommBuilder().transport(Transport.Ipc).build()
-    await other.agent.join(await comm.agent.issueJoinToken({ roles: ['member'] }), {
+    await other.agent.join(await comm.agent.invite({ roles: ['member'] }), {
       roles: ['member'],
     })
     const answer = await other.sendMessage(comm.agent.id, MessageType.Data, bytes(address))
@@ -125,7 +127,7 @@ test('one call takes a session, mail while the peer is away, and a session again
   let twin = await open()
   await using agent = await createAgent()
   const fabric = new AgentFabric(agent)
-  await agent.join(await twin.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await agent.join(await twin.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   const say = (word: string) => {
     const message = {
       messageType: 'twin.message',

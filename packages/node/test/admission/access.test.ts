@@ -23,7 +23,7 @@ async function couple(
   server.handle('echo', ({ payload }) => payload)
   server.handle('neural-update', () => undefined)
   const client = await createAgent({ name: 'client' })
-  await client.join(await server.issueJoinToken({ roles }), { roles: ['member'] })
+  await client.join(await server.invite({ roles }), { roles: ['member'] })
   const end = () => Promise.all([server.close(), client.close()])
   return { server, client, end }
 }
@@ -112,9 +112,9 @@ test('a blocked peer loses its session and gets no other until the block is lift
   const ask = () => client.request(server.id, 'echo', bytes('x'))
   await ask()
   const gone = new Promise<void>((resolve) => {
-    client.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    client.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
-  const { restraints } = server.access.guard
+  const { restraints } = server.security.access.guard
   restraints.put(client.id, 'block', 60_000, 'a test')
   await gone
   await assert.rejects(client.connect(server.id))
@@ -130,15 +130,15 @@ test('an agent whose key is compromised is out for good, over restarts too', asy
   const thief = AgentKeys.generate(systemRandom)
   const trust = [{ agent: thief.agent }]
   const first = await createAgent({ store, trust })
-  first.access.responder.accused(compromiseStatement(thief))
+  first.security.access.responder.accused(compromiseStatement(thief))
   await first.close()
   const second = await createAgent({ store })
   assert.equal(second.trust.get(thief.agent), undefined)
-  assert.equal(second.access.guard.isBlocked(thief.agent), true)
-  second.access.guard.restraints.lift(thief.agent)
+  assert.equal(second.security.access.guard.isBlocked(thief.agent), true)
+  second.security.access.guard.restraints.lift(thief.agent)
   await second.close()
   const third = await createAgent({ store })
-  assert.equal(third.access.guard.isBlocked(thief.agent), false)
+  assert.equal(third.security.access.guard.isBlocked(thief.agent), false)
   await third.close()
 })
 
@@ -149,17 +149,17 @@ test('a token that its peer shows lends rights on the open session', async () =>
   await assert.rejects(send('digits'), { code: 'FABRIC_FORBIDDEN' })
   const nowMs = Date.now()
   const token = (holder: AgentId) =>
-    server.issueAccessToken({
+    server.security.lend({
       holder,
       roles: ['worker'],
       resource: 'model/digits',
       notBeforeMs: nowMs,
       expiresMs: nowMs + 60_000,
     })
-  await client.showAccessToken(server.id, await token(client.id))
+  await client.security.show(server.id, await token(client.id))
   assert.equal((await send('digits')).type, 'data')
   await assert.rejects(send('cats'), { code: 'FABRIC_FORBIDDEN' })
-  const stolen = client.showAccessToken(server.id, await token(server.id))
+  const stolen = client.security.show(server.id, await token(server.id))
   await assert.rejects(stolen, { code: 'FABRIC_FORBIDDEN', message: /token_holder/ })
   await end()
 })
@@ -172,12 +172,12 @@ test('a token lets a stranger in, and out again when it ends', async () => {
   const trust = [{ agent: server.id }]
   const stranger = await createAgent({ trust, clock })
   const thief = await createAgent({ trust, clock })
-  const { staticKey } = server.record()
+  const { staticKey } = server.security.record()
   for (const agent of [stranger, thief])
-    agent.learn({ agent: server.id, addresses: ['/memory/strangers'], staticKey })
+    agent.sessions.learn({ agent: server.id, addresses: ['/memory/strangers'], staticKey })
   const notBeforeMs = clock.wallMs()
   const terms = { holder: stranger.id, roles: ['observer'], notBeforeMs }
-  const token = await server.issueAccessToken({ ...terms, expiresMs: notBeforeMs + 60_000 })
+  const token = await server.security.lend({ ...terms, expiresMs: notBeforeMs + 60_000 })
   await assert.rejects(stranger.connect(server.id), { code: 'SESSION_NOT_TRUSTED' })
   await assert.rejects(thief.connect(server.id, { token }), { code: 'SESSION_TOKEN_UNKNOWN' })
   await stranger.connect(server.id, { token })
@@ -188,7 +188,7 @@ test('a token lets a stranger in, and out again when it ends', async () => {
   await stranger.disconnect(server.id)
   assert.equal((await ask('echo')).type, 'echo')
   const gone = new Promise<void>((resolve) => {
-    server.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    server.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
   await clock.advance(60_000)
   await gone
@@ -204,7 +204,7 @@ test('a role can be limited to what messages are about', async () => {
   const send = (model: string) => client.request(server.id, 'neural-update', update(model))
   assert.equal((await send('digits-2')).type, 'data')
   await assert.rejects(send('cats'), { code: 'FABRIC_FORBIDDEN' })
-  assert.equal(server.securityLog.recent().at(-1)?.detail, 'neural-update about model/cats')
+  assert.equal(server.security.log.recent().at(-1)?.detail, 'neural-update about model/cats')
   await end()
 })
 
@@ -222,7 +222,7 @@ test('a role can be limited to operations, models and layers of a network', asyn
   const isForbidden = { code: 'FABRIC_FORBIDDEN' }
   await forward(1)
   await assert.rejects(forward(2), isForbidden)
-  assert.equal(server.securityLog.recent().at(-1)?.detail, 'forward-data about layer/2')
+  assert.equal(server.security.log.recent().at(-1)?.detail, 'forward-data about layer/2')
   const backward = client.request(server.id, 'backward-data', { layer: 1, gradients: values })
   await assert.rejects(backward, isForbidden)
   await client.request(server.id, 'neural-update', update('digits-2'))
@@ -234,7 +234,7 @@ test('who tries everything that it may not is quarantined in a small swarm, and 
   verifies('R192', 'R193')
   const { server, client, end } = await couple({}, ['observer'])
   const incident = new Promise<string>((resolve) => {
-    server.access.responder.watch(({ action, cause }) => resolve(`${action} for ${cause}`))
+    server.security.access.responder.watch(({ action, cause }) => resolve(`${action} for ${cause}`))
   })
   const types = Array.from({ length: 13 }, (_, i) => `probe-${i}`)
   for (const name of types) {
@@ -242,7 +242,7 @@ test('who tries everything that it may not is quarantined in a small swarm, and 
     await client.request(server.id, name, bytes('x')).catch(() => {})
   }
   assert.match(await incident, /^quarantine for capability-use: more than 12 different things/)
-  assert.equal(server.access.guard.restraints.get(client.id)?.kind, 'quarantine')
+  assert.equal(server.security.access.guard.restraints.get(client.id)?.kind, 'quarantine')
   await end()
 })
 
@@ -251,9 +251,9 @@ test('a peer that is blocked in the middle of its messages is gone at once, and 
   const response = { blockedPercentMax: 100, unblockedMin: 0 }
   const { server, client, end } = await couple({ response }, ['observer'])
   const other = await createAgent()
-  await other.join(await server.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await other.join(await server.invite({ roles: ['member'] }), { roles: ['member'] })
   const gone = new Promise<void>((resolve) => {
-    client.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    client.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
   const types = Array.from({ length: 40 }, (_, i) => `probe-${i}`)
   for (const name of types) client.types.register({ name, encode: () => bytes('x'), decode: ok })
@@ -263,7 +263,7 @@ test('a peer that is blocked in the middle of its messages is gone at once, and 
   ])
   await gone
   assert.ok(outcomes.slice(0, 40).every(({ status }) => status === 'rejected'))
-  assert.equal(server.access.guard.isBlocked(client.id), true)
+  assert.equal(server.security.access.guard.isBlocked(client.id), true)
   assert.equal((await other.request(server.id, 'echo', bytes('x'))).type, 'echo')
   await Promise.all([end(), other.close()])
 })
@@ -271,11 +271,11 @@ test('a peer that is blocked in the middle of its messages is gone at once, and 
 test('ending the session of an agent that loses its trust raises no alarm', async () => {
   const { server, client, end } = await couple({}, ['member'])
   const gone = new Promise<void>((resolve) => {
-    server.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    server.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
   await server.trust.remove(client.id)
   await gone
-  assert.equal(server.securityLog.counts['session-broken'], undefined)
+  assert.equal(server.security.log.counts['session-broken'], undefined)
   assert.deepEqual(server.peers(), [])
   await end()
 })
@@ -287,15 +287,15 @@ test('nobody connects from a denied network, and sessions from one that becomes 
   const open = await createAgent({ listen })
   const client = await createAgent()
   const joins = async (agent: NodeAgent) =>
-    client.join(await agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    client.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
   await assert.rejects(joins(closed))
-  assert.equal(closed.securityLog.counts['address-denied'], 1)
-  assert.equal(closed.securityLog.counts['handshake-refused'], undefined, 'before any handshake')
+  assert.equal(closed.security.log.counts['address-denied'], 1)
+  assert.equal(closed.security.log.counts['handshake-refused'], undefined, 'before any handshake')
   await joins(open)
   const gone = new Promise<void>((resolve) => {
-    client.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    client.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
-  const { guard } = open.access
+  const { guard } = open.security.access
   guard.replaceRules({ ...guard.rules, networks: { allow: ['192.0.2.0/24'], deny: [] } })
   await gone
   await Promise.all([closed, open, client].map((agent) => agent.close()))
@@ -314,7 +314,7 @@ test('a policy engine has the last word on sessions, and is asked for no message
   for (let i = 0; i < 3; i += 1) await client.request(server.id, 'echo', bytes('x'))
   assert.deepEqual(asked, ['member'])
   const observer = await createAgent()
-  const joined = observer.join(await server.issueJoinToken({ roles: ['observer'] }), {
+  const joined = observer.join(await server.invite({ roles: ['observer'] }), {
     roles: ['member'],
   })
   await assert.rejects(joined, { code: 'SESSION_NOT_TRUSTED' })
@@ -329,7 +329,7 @@ test('Cedar policies of the configuration are read at the start, or the agent do
   const closed = await createAgent({ listen: ['/memory/cedar'], access: { cedarFile } })
   const client = await createAgent()
   await assert.rejects(
-    client.join(await closed.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    client.join(await closed.invite({ roles: ['member'] }), { roles: ['member'] }),
     { code: 'SESSION_NOT_TRUSTED' },
   )
   await Promise.all([closed.close(), client.close()])

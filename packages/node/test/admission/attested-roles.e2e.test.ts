@@ -106,9 +106,9 @@ test('in the neural network protocol, the certificate that is shown decides', as
       certificates: { admission: 'accept', anchors: swarm.anchors, ...own },
     })
   }
-  const refusals = () => Object.values(vault.securityLog.counts).reduce((sum, one) => sum + one, 0)
-  const say = async ({ nnp }: NodeAgent, layer: number) => {
-    await nnp.connect(vault.nnp.addresses[0] ?? '')
+  const refusals = () => Object.values(vault.security.log.counts).reduce((sum, one) => sum + one, 0)
+  const say = async ({ network: { nnp } }: NodeAgent, layer: number) => {
+    await nnp.connect(vault.network.nnp.addresses[0] ?? '')
     const before = refusals()
     await nnp.send(vault.id, 'forward-data', { layer, values: Float32Array.of(1) })
     await eventually(() => heard.includes(layer) || refusals() > before)

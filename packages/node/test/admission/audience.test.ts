@@ -74,15 +74,15 @@ test('a new policy applies to open datagram channels and multicast groups', slow
   const both = { sends: ['data'], receives: ['data'] }
   const options = { datagramTransport, listen: ['/ip4/127.0.0.1/udp/0'] }
   const { ann, ben } = await pair(t, both, options)
-  ben.handleDatagrams('data', () => {})
-  using channel = await ann.datagrams(ben.id)
-  using group = await ann.multicastGroup({ name: 'all', address: '/ip4/239.77.3.9/udp/0' })
+  ben.udp.handle('data', () => {})
+  using channel = await ann.udp.open(ben.id)
+  using group = await ann.udp.createGroup({ name: 'all', address: '/ip4/239.77.3.9/udp/0' })
   for (const rules of [
     { ...both, sends: [] },
     { ...both, receives: [] },
   ]) {
     allow(ann, both)
-    using member = await ben.joinMulticastGroup(ann.id, 'all')
+    using member = await ben.udp.joinGroup(ann.id, 'all')
     const { generation } = group
     allow(ann, rules)
     assert.deepEqual([group.members, group.generation], [[], generation + 1])

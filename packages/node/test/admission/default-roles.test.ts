@@ -45,7 +45,7 @@ test('a refusal names the missing role at both ends, and its command grants it',
   const ask = () => guest.request(host.id, 'coordination', { action: 'x', body: emptyBytes })
   const hint = `the role worker is missing; to grant it, run: myelin trust add ${guest.id} --add-role worker`
   await assert.rejects(ask(), (error: Error) => error.message.endsWith(hint))
-  assert.equal(host.securityLog.recent().at(-1)?.hint, hint)
+  assert.equal(host.security.log.recent().at(-1)?.hint, hint)
   const { roles } = await trustAdd(host, { agent: guest.id, addedRoles: ['worker'] })
   assert.deepEqual(roles, ['peer', 'worker'])
   await eventually(() => ask().then(Boolean, () => false))

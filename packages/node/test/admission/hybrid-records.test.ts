@@ -21,9 +21,9 @@ test('a peer that knows the second key refuses records without it, also after a 
     await using bob = await createAgent({ store: bobs, listen, trust: [{ agent: keys.agent }] })
     const trust = [{ agent: bob.id }]
     await using alice = await createAgent({ store, trust, keys: { hybridRecords } })
-    return await alice.ping(bob.addresses[0] ?? '').then(
+    return await alice.sessions.ping(bob.addresses[0] ?? '').then(
       () => 'open',
-      ({ code }) => `${code} ${bob.securityLog.counts['record-not-hybrid']}`,
+      ({ code }) => `${code} ${bob.security.log.counts['record-not-hybrid']}`,
     )
   }
   assert.equal(await call(own, false), 'open')
@@ -39,8 +39,8 @@ test('mail is not encrypted to the key in a newer record without the second sign
   const store = await homeOfAlice()
   await using alice = await createAgent({ store, listen, keys: { hybridRecords: true } })
   await using bob = await createAgent()
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  const { records } = bob.relay ?? assert.fail()
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  const { records } = bob.network.relay ?? assert.fail()
   const nowMs = Date.now()
   const fields = { sequence: 2 * nowMs, nowMs, staticKey: keys.staticKey.publicKey }
   assert.equal(records.learn(createPeerRecord(keys, fields)), false)

@@ -35,9 +35,10 @@ function member(name: string, others: readonly NodeAgent[] = [], more: CreateAge
 
 /** Resolves at the first event of that kind about the agent, past or to come. */
 function told(agent: NodeAgent, kind: DiscoveryEvent['kind'], about: NodeAgent): Promise<void> {
-  if (kind === 'joined' && agent.discovery.get(about.id) !== undefined) return Promise.resolve()
+  if (kind === 'joined' && agent.network.discovery.get(about.id) !== undefined)
+    return Promise.resolve()
   return new Promise((resolve) => {
-    const watching = agent.discovery.watch((event) => {
+    const watching = agent.network.discovery.watch((event) => {
       if (event.kind !== kind || event.found.agent !== about.id) return
       watching[Symbol.dispose]()
       resolve()
@@ -48,9 +49,9 @@ function told(agent: NodeAgent, kind: DiscoveryEvent['kind'], about: NodeAgent):
 test('members let each other in, in the roles of their passes; others stay out', async () => {
   await using alice = await member('alice')
   await using bob = await member('bob', [], { mesh: { roles: ['worker'] } })
-  bob.learn({ agent: alice.id, addresses: alice.addresses })
+  bob.sessions.learn({ agent: alice.id, addresses: alice.addresses })
   assert.deepEqual((await bob.connect(alice.id)).roles, ['member'])
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
   assert.deepEqual(
     alice.peers().map(({ roles }) => roles),
     [['worker']],
@@ -58,23 +59,23 @@ test('members let each other in, in the roles of their passes; others stay out',
   const otherKey = MeshKey.generate(systemRandom).toText()
   await using eve = await member('eve', [], { mesh: { key: otherKey } })
   await eve.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
-  eve.learn({ agent: alice.id, addresses: alice.addresses })
+  eve.sessions.learn({ agent: alice.id, addresses: alice.addresses })
   await assert.rejects(eve.connect(alice.id), { code: 'SESSION_NOT_TRUSTED' })
 })
 
 test('a member that is shut out by hand stays out, pass or not, until that is lifted', async () => {
   await using alice = await member('strict')
   await using bob = await member('naughty')
-  bob.learn({ agent: alice.id, addresses: alice.addresses })
+  bob.sessions.learn({ agent: alice.id, addresses: alice.addresses })
   await bob.connect(alice.id)
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
   const control = localControl({ agent: alice, clock: systemClock })
   await control.call('trust-remove', { agent: bob.id })
-  await assert.rejects(bob.connect(alice.id).then(() => bob.ping(alice.id)))
+  await assert.rejects(bob.connect(alice.id).then(() => bob.sessions.ping(alice.id)))
   assert.equal(alice.peers().length, 0)
   await control.call('lift', { agent: bob.id })
   await bob.connect(alice.id)
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
 })
 
 test('members tell each other of members; who comes and goes is an event', {
@@ -87,7 +88,7 @@ test('members tell each other of members; who comes and goes is an event', {
   const carol = await member('late', [alice])
   await told(carol, 'joined', bob)
   await told(bob, 'joined', carol)
-  const { agents, ways } = carol.discovery.snapshot()
+  const { agents, ways } = carol.network.discovery.snapshot()
   assert.deepEqual(agents.map(({ agent }) => agent).sort(), [alice.id, bob.id].sort())
   assert.deepEqual(
     ways.map(({ name }) => name),
@@ -103,14 +104,14 @@ test('with the static way alone an agent knows its configured peers and no other
   await using alice = await createAgent({ name: 'alice', listen: ['/memory/static-alice'] })
   await using bob = await createAgent({ name: 'bob', peers: [...alice.addresses] })
   await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
-  const { agents, ways } = bob.discovery.snapshot()
+  const { agents, ways } = bob.network.discovery.snapshot()
   assert.deepEqual(
     agents.map(({ agent, ways: by }) => [agent, by]),
     [[alice.id, ['static']]],
   )
   assert.deepEqual(ways, [{ name: 'static', problem: undefined }])
   await bob.connect(alice.id)
-  assert.deepEqual(bob.discovery.snapshot().agents.length, 1)
+  assert.deepEqual(bob.network.discovery.snapshot().agents.length, 1)
 })
 
 test('trust by a pass is not written down: without its mesh an agent knows no member', async () => {

@@ -55,7 +55,7 @@ async function scene() {
       await using agent = await start(bob)
       await agent.connect(bob.addresses[0] ?? '')
     }
-    const revokeAt = async ({ certificates }: NodeAgent) => {
+    const revokeAt = async ({ security: { certificates } }: NodeAgent) => {
       const list = await by.authority.revoke(issued.value.certificate.serialNumber, 'keyCompromise')
       assert.ok(list.ok && certificates.verifier?.updateCrl(list.value.encoded).ok)
     }

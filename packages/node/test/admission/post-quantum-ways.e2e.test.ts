@@ -71,19 +71,19 @@ test('the neural network protocol refuses a certificate that names a post-quantu
     store: await stolenKeys(),
     certificates: { admission: 'accept', anchors: swarm.anchors, chain, key },
   })
-  await assert.rejects(impostor.nnp.connect(bob.nnp.addresses[0] ?? ''))
-  assert.equal(bob.securityLog.counts['post-quantum-refused'], 1)
+  await assert.rejects(impostor.network.nnp.connect(bob.network.nnp.addresses[0] ?? ''))
+  assert.equal(bob.security.log.counts['post-quantum-refused'], 1)
 })
 
 test('a new pin ends a connection of the neural network protocol', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { agent: bob } = await swarm.agent('bob', { hasKey: true, nnp })
   const { agent: alice } = await swarm.agent('alice', { hasKey: true })
-  await alice.nnp.connect(bob.nnp.addresses[0] ?? '')
-  await eventually(() => bob.nnp.peers().length === 1)
+  await alice.network.nnp.connect(bob.network.nnp.addresses[0] ?? '')
+  await eventually(() => bob.network.nnp.peers().length === 1)
   const { pins } = bob.security.access.postQuantum
   await pins.put({ agent: alice.id, key: postQuantumKey, source: 'met' })
-  await eventually(() => bob.nnp.peers().length === 0)
+  await eventually(() => bob.network.nnp.peers().length === 0)
 })
 
 test('with workers, a pin outlasts a lapse of trust, and no removal', async () => {

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { Ed25519KeyPair, X25519KeyPair } from '@myelin/crypto'
 import { AgentKeys, createPeerRecord } from '@myelin/identity'
-import { createAgent } from '@myelin/node'
+import { coreOf, createAgent } from '@myelin/node'
 import { dialSession, sessionEnvironment } from '@myelin/session'
 import { memory } from '@myelin/transport'
 
@@ -50,7 +50,7 @@ test('a replaced static key stays refused after a restart of its peers', async (
     const agentBob = await bob()
     assert.equal(await call(stolen, 20), expected)
     assert.equal(await call(fresh, 0), 'open')
-    await agentBob.memory.settled()
+    await coreOf(agentBob).peerMemory.settled()
     await agentBob.close()
   }
 })

@@ -23,7 +23,7 @@ test('what is sent to an id reaches that agent, whoever else calls itself by the
     agent.handle<Uint8Array>('data', ({ payload }) => {
       heard.push(`${agent === bob ? 'bob' : 'mallory'}: ${utf8Decode(payload)}`)
     })
-    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await agent.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   }
   await using control = localControl({ agent: alice, clock: systemClock })
   const payload = base64urlEncode(utf8Encode('for bob'))
@@ -36,7 +36,7 @@ test('a name that two agents claim is asked back, and the one that we gave wins'
   await using first = await createAgent({ name: 'bob' })
   await using second = await createAgent({ name: 'bob' })
   for (const agent of [first, second])
-    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await agent.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await eventually(() => alice.peers().length >= 2)
   await using control = localControl({ agent: alice, clock: systemClock })
   const question = { code: 'NODE_PEER', message: /2 trusted agents are called "bob"/ }
@@ -70,7 +70,7 @@ test('a lender lends no more than its certificate allows, and nothing once that 
   const ask = (type: string, payload: unknown) => holder.request(server.agent.id, type, payload)
   await ask('echo', utf8Encode('x'))
   await assert.rejects(ask('forward-data', forward), { code: 'FABRIC_INCAPABLE' })
-  await swarm.revoke(lender, server.agent.certificates.verifier as never)
+  await swarm.revoke(lender, server.agent.security.certificates.verifier as never)
   await assert.rejects(holder.connect(server.agent.id).then(() => ask('echo', utf8Encode('x'))))
   await assert.rejects(holder.connect(server.agent.id), { code: 'SESSION_NOT_TRUSTED' })
 })
@@ -88,7 +88,7 @@ test('a removal ends what the agent was lent and what it has lent on, for good',
   const notBeforeMs = Date.now()
   const times = { notBeforeMs, expiresMs: notBeforeMs + hourMs }
   const terms = { holder: alice.id, roles: ['member'], ...times }
-  const forAlice = await server.issueAccessToken(terms)
+  const forAlice = await server.security.lend(terms)
   const forBob = await lendAccessToken(forAlice, keys, { holder: bob.id, ...times })
   const address = server.addresses[0] as string
   await alice.connect(address, { token: forAlice })

@@ -55,7 +55,7 @@ async function relayed(t: TestContext, required: AgentOptions, bens: AgentOption
   await simulation.advance(5000)
   const heard: string[] = []
   for (const agent of [ann, ben]) {
-    agent.relay?.records.learn((agent === ann ? ben : ann).record())
+    agent.network.relay?.records.learn((agent === ann ? ben : ann).security.record())
     agent.handle('data', () => void heard.push(agent.name))
   }
   const mail = (from: NodeAgent, to: NodeAgent) =>
@@ -78,7 +78,7 @@ for (const [cause, required] of [
     await mail(ben, ann)
     await simulation.advance(40_000)
     assert.deepEqual(heard, [])
-    assert.equal(ann.access.judge.explain(ben.id, 'data').isAllowed, false)
+    assert.equal(ann.security.access.judge.explain(ben.id, 'data').isAllowed, false)
     await (cause === 'a pin' ? done(pin(ann, ben)) : meet())
     await until(() => heard.length === 2)
     assert.deepEqual(heard.toSorted(), ['ann', 'ben'])
@@ -105,7 +105,7 @@ test('a group message waits for the key of its author', slow, async (t) => {
     for await (const { from } of anns.messages()) authors.push(from)
   })()
   await done(bens.send('data', emptyBytes))
-  await until(() => ann.securityLog.counts['author-refused'] !== undefined)
+  await until(() => ann.security.log.counts['author-refused'] !== undefined)
   await simulation.advance(60_000)
   assert.equal(authors.length, 0)
   await done(pin(ann, ben))
@@ -130,7 +130,7 @@ for (const [what, required, isServed] of [
     await scene.meet()
     await scene.done(trust(scene.ann, scene.ben.id, [testedRole]))
     await scene.simulation.advance(2 * lifetimeMs)
-    assert.partialDeepStrictEqual(scene.ann.access.judge.of(scene.ben.id), {
+    assert.partialDeepStrictEqual(scene.ann.security.access.judge.of(scene.ben.id), {
       reason: 'certificate_expired',
     })
     return scene
@@ -162,8 +162,8 @@ for (const [what, required] of Object.entries(provable)) {
   const pair = async (t: TestContext) => {
     const scene = await world(t)
     const [ann, ben] = [await scene.boot('ann', required), await scene.boot('ben', required)]
-    ann.learn({ agent: ben.id, addresses: ben.addresses })
-    ben.learn({ agent: ann.id, addresses: ann.addresses })
+    ann.sessions.learn({ agent: ben.id, addresses: ben.addresses })
+    ben.sessions.learn({ agent: ann.id, addresses: ann.addresses })
     return { ...scene, ann, ben }
   }
 
@@ -173,7 +173,7 @@ for (const [what, required] of Object.entries(provable)) {
     ben.jobs.work('q', () => 7)
     const ann = await boot('ann', { ...required, listen: [] })
     await simulation.advance(1000)
-    ann.learn({ agent: ben.id, addresses: ben.addresses })
+    ann.sessions.learn({ agent: ben.id, addresses: ben.addresses })
     assert.equal(await done((await done(ann.jobs.submit('q'))).result()), 7)
   })
 
@@ -186,7 +186,7 @@ for (const [what, required] of Object.entries(provable)) {
   test(`an agent that names no cluster also asks a peer whose ${what} it has not seen`, async (t) => {
     const { ann, ben, boot, done } = await pair(t)
     const dan = await boot('dan')
-    dan.learn({ agent: ann.id, addresses: ann.addresses })
+    dan.sessions.learn({ agent: ann.id, addresses: ann.addresses })
     for (const { cluster, id } of [ben, dan]) await done(cluster.start([id]))
     await done(ann.cluster.start([]))
     await done(assert.rejects(dan.cluster.change([{ kind: 'voter', node: ann.id }]), /--from/))
@@ -205,7 +205,7 @@ for (const [what, required] of Object.entries(provable)) {
     const strangers = () => {
       for (const ann of all)
         for (const ben of all)
-          if (ann !== ben && !ann.access.judge.of(ben.id).isAdmitted) return { ann, ben }
+          if (ann !== ben && !ann.security.access.judge.of(ben.id).isAdmitted) return { ann, ben }
       return assert.fail('all members have met')
     }
     return { ...scene, strangers }
@@ -223,8 +223,8 @@ for (const [what, required] of Object.entries(provable)) {
     const { ann, ben } = strangers()
     ben.handle('data', () => void heard.push('mail'))
     // A search for his record would open a session with Ben.
-    ann.relay?.records.learn(ben.record())
-    ann.learn({ agent: ben.id, addresses: ben.addresses, record: ben.record() })
+    ann.network.relay?.records.learn(ben.security.record())
+    ann.sessions.learn({ agent: ben.id, addresses: ben.addresses, record: ben.security.record() })
     await done(ann.send(ben.id, 'data', emptyBytes, { receipt: 'none', path: 'mix' }))
     await until(() => heard.includes('mail'))
   })

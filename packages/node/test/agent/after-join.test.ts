@@ -60,7 +60,7 @@ for (const [ofAnn, ofBob] of [
 test('a handler that is added after join gets what the inviter has sent at once', () =>
   far(async (ann, bob, simulation) => {
     const greeting = Promise.withResolvers<{ payload: unknown }>()
-    ann.watchPeers(({ kind }) => {
+    ann.sessions.watch(({ kind }) => {
       if (kind === 'connected') greeting.resolve(ann.request(bob.id, 'json', 'welcome'))
     })
     await join(ann, bob)

@@ -18,7 +18,7 @@ async function couple(
   doors += 1
   const alice = await createAgent({ name: 'alice', listen: [`/memory/door-${doors}`], ...options })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob }
 }
 
@@ -165,8 +165,8 @@ test('a broadcast reaches every connected peer that may receive it, and says who
   const members = await Promise.all(['b', 'c', 'd'].map((name) => createAgent({ name })))
   const observer = await createAgent({ name: 'observer' })
   for (const member of members)
-    await member.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await observer.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['member'] })
+    await member.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await observer.join(await alice.invite({ roles: ['observer'] }), { roles: ['member'] })
   await eventually(() => alice.peers().length >= 4)
   const heard = members.map((member) => member.messages('data').next())
   const { delivered, failed } = await alice.broadcast('data', bytes('all'))
@@ -183,12 +183,12 @@ test('a role limits what its holder may send, whatever it tries', async () => {
   verifies('R071', 'R072')
   const alice = await createAgent({ name: 'alice', listen: ['/memory/roles'] })
   const watcher = await createAgent({ name: 'watcher' })
-  await watcher.join(await alice.issueJoinToken({ roles: ['observer'] }), { roles: ['member'] })
+  await watcher.join(await alice.invite({ roles: ['observer'] }), { roles: ['member'] })
   alice.handle('echo', ({ payload }) => payload)
   alice.handle('data', ({ payload }) => payload)
   assert.equal(text((await watcher.request(alice.id, 'echo', bytes('ok'))).payload), 'ok')
   await assert.rejects(watcher.request(alice.id, 'data', bytes('no')), { code: 'FABRIC_FORBIDDEN' })
-  assert.equal(alice.securityLog.counts['message-forbidden'], 1)
+  assert.equal(alice.security.log.counts['message-forbidden'], 1)
   await Promise.all([alice.close(), watcher.close()])
 })
 
@@ -204,14 +204,14 @@ test('a peer over its rate is refused, counted, and served again later', async (
   )
   const refused = outcomes.find((outcome) => outcome.status === 'rejected')
   assert.equal(refused?.reason.code, 'FABRIC_RATE_LIMITED')
-  assert.equal(alice.securityLog.counts['rate-limited'], 2)
+  assert.equal(alice.security.log.counts['rate-limited'], 2)
   await Promise.all([alice.close(), bob.close()])
 })
 
 test('strangers are refused, and a token opens the door once', async () => {
   verifies('R002', 'R068')
   const alice = await createAgent({ name: 'alice', listen: ['/memory/strangers'] })
-  const token = await alice.issueJoinToken()
+  const token = await alice.invite()
   const [bob, mallory] = [
     await createAgent({ name: 'bob' }),
     await createAgent({ name: 'mallory', trust: [{ agent: alice.id }] }),
@@ -232,10 +232,10 @@ test('who is trusted no more, or in other roles, has no session left', async () 
   verifies('R067')
   const alice = await createAgent({ name: 'alice', listen: ['/memory/fallen'] })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const lost = () =>
     new Promise<void>((resolve) => {
-      const watching = bob.watchPeers((event) => {
+      const watching = bob.sessions.watch((event) => {
         if (event.kind !== 'disconnected') return
         watching[Symbol.dispose]()
         resolve()
@@ -246,11 +246,11 @@ test('who is trusted no more, or in other roles, has no session left', async () 
   const demoted = lost()
   await alice.trust.add({ ...entry, roles: ['observer'] })
   await demoted
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
   assert.deepEqual(alice.peers()[0]?.roles, ['observer'])
   // The same roles again, in another order or not, end nothing.
   await alice.trust.add({ ...entry, roles: ['observer'], name: 'b' })
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
   const removed = lost()
   await alice.trust.remove(bob.id)
   await removed
@@ -268,7 +268,7 @@ test('a peer that is gone costs its senders nothing for a while, and one that re
   await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
   await alice.close()
-  bob.learn({ agent: alice.id, addresses: ['/memory/breaker'] })
+  bob.sessions.learn({ agent: alice.id, addresses: ['/memory/breaker'] })
   const gone = { code: 'TRANSPORT_REFUSED' }
   const send = () => bob.send(alice.id, 'data', bytes('x'))
   for (let i = 0; i < 5; i += 1) await assert.rejects(send(), gone)
@@ -325,9 +325,9 @@ test('too many sessions are refused as busy, and those that exist go on', async 
   })
   const [bob, carol] = [await createAgent({ name: 'bob' }), await createAgent({ name: 'carol' })]
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await assert.rejects(
-    carol.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    carol.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] }),
     { code: 'SESSION_BUSY' },
   )
   assert.equal(text((await bob.request(alice.id, 'echo', bytes('me'))).payload), 'me')
@@ -340,7 +340,7 @@ test('the cipher is the one this machine does faster, unless the list is to be t
     doors += 1
     const alice = await createAgent({ listen: [`/memory/door-${doors}`] })
     const bob = await createAgent({ session: session ?? {} })
-    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
     const suite = bob.peers()[0]?.security.split(' ')[1]
     await Promise.all([alice.close(), bob.close()])
     return suite

@@ -12,7 +12,7 @@ test('an agent joins by token, asks and is answered', async () => {
   await using alice = await createAgent({ name: 'alice', listen: ['/memory/alice'], session })
   await using bob = await createAgent({ name: 'bob', session })
   alice.handle('echo', ({ payload }) => payload)
-  const issuer = await bob.join(await alice.issueJoinToken({ roles: ['member'] }), {
+  const issuer = await bob.join(await alice.invite({ roles: ['member'] }), {
     roles: ['member'],
   })
   assert.equal(issuer, alice.id)

@@ -10,7 +10,7 @@ test('the evidence of an agent is signed, and a changed word shows', async () =>
   verifies('R194')
   await using swarm = await CertifiedSwarm.open()
   const { agent } = await swarm.agent('alice')
-  const evidence = await agent.evidence()
+  const evidence = await agent.security.evidence()
   const text = JSON.stringify(evidence, null, 2)
   const verified = verifyEvidence(text)
   assert.equal(verified.ok && verified.value.agent, agent.id)
@@ -24,7 +24,7 @@ test('the evidence of an agent is signed, and a changed word shows', async () =>
 test('another program checks the signature with what the page says', async () => {
   verifies('R194')
   await using agent = await createAgent({ name: 'alice' })
-  const { evidence, signature } = await agent.evidence()
+  const { evidence, signature } = await agent.security.evidence()
   // RFC 8785 for values whose names are ASCII: members sorted, nothing between tokens.
   const sorted = (value: unknown): unknown =>
     Array.isArray(value)
@@ -47,7 +47,7 @@ test('in it are certificates, rules and the log, and no secret', async () => {
   await using swarm = await CertifiedSwarm.open()
   const passphrase = createHash('sha256').update('a passphrase').digest('hex')
   const { agent } = await swarm.agent('alice', { audit: { mode: 'best-effort' }, passphrase })
-  const { evidence } = await agent.evidence()
+  const { evidence } = await agent.security.evidence()
   const text = JSON.stringify(evidence)
   const { certificates, rules, auditCheckpoint, controls } = JSON.parse(text)
   assert.equal(certificates[0].subject, 'CN=alice')

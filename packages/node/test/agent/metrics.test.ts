@@ -22,7 +22,7 @@ test('handshakes are counted by who began them, how they ended and why', async (
   await using alice = await createAgent({ name: 'alice', listen })
   await using bob = await createAgent({ name: 'bob' })
   await using mallory = await createAgent({ name: 'mallory' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await mallory.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   await assert.rejects(mallory.connect(alice.addresses[0] ?? ''), { code: 'SESSION_NOT_TRUSTED' })
   assert.deepEqual(valuesOf(alice, 'myelin_handshakes_total'), {
@@ -54,7 +54,7 @@ test('sessions are measured when they end, messages when somebody looks', async 
   await using alice = await createAgent({ name: 'alice', listen })
   await using bob = await createAgent({ name: 'bob' })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const payload = new Uint8Array(5000)
   for (let i = 0; i < 3; i += 1) await bob.request(alice.id, 'echo', payload)
   assert.equal(valuesOf(alice, 'myelin_peers')[''], 1)
@@ -74,7 +74,7 @@ test('memory for records is used again, and that is counted', async () => {
   await using alice = await createAgent({ name: 'alice', listen })
   await using bob = await createAgent({ name: 'bob' })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   for (let i = 0; i < 50; i += 1) await bob.request(alice.id, 'echo', new Uint8Array(1000))
   const { pool = 0, new: made = 0 } = valuesOf(bob, 'myelin_record_buffers_total')
   assert.ok(made > 0 && pool >= 40 && pool > 10 * made, `${pool} reused, ${made} made`)
@@ -86,7 +86,7 @@ test('messages that need a capability which the peer lacks are counted as denied
   const listen = ['/memory/metrics-denials']
   await using alice = await createAgent({ name: 'alice', listen, policy })
   await using bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['viewer'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['viewer'] }), { roles: ['member'] })
   const data = { layer: 0, values: new Float32Array(1) }
   await assert.rejects(bob.request(alice.id, 'forward-data', data))
   await assert.rejects(alice.send(bob.id, 'forward-data', data))
@@ -100,7 +100,7 @@ test('certificates that are refused are counted by what was wrong with them', as
   const alice = await swarm.agent('alice', require)
   const mallory = await swarm.agent('mallory', { shows: alice })
   const revoked = await swarm.agent('revoked')
-  await swarm.revoke(revoked, alice.agent.certificates.verifier as never)
+  await swarm.revoke(revoked, alice.agent.security.certificates.verifier as never)
   await using stranger = await CertifiedSwarm.open()
   const foreign = await stranger.agent('foreign', {
     certificates: { anchors: swarm.anchors },

@@ -32,8 +32,12 @@ test('an agent puts on record whom it lets in and whom it refuses, under its own
     const listen = ['/memory/audited']
     await using alice = await createAgent({ name: 'alice', home, audit, listen })
     id = alice.id
-    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-    eve.learn({ agent: alice.id, addresses: alice.addresses, staticKey: alice.record().staticKey })
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+    eve.sessions.learn({
+      agent: alice.id,
+      addresses: alice.addresses,
+      staticKey: alice.security.record().staticKey,
+    })
     await eve.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 1 })
     await assert.rejects(eve.connect(alice.id), { code: 'SESSION_NOT_TRUSTED' })
   }
@@ -90,7 +94,7 @@ test('a certificate that does not hold and a capability that is missing are on r
   const address = alice.addresses[0] as string
   await assert.rejects(mallory.connect(address), { code: 'SESSION_CERTIFICATE' })
   const met = Promise.withResolvers<void>()
-  alice.watchPeers(({ kind }) => kind === 'connected' && met.resolve())
+  alice.sessions.watch(({ kind }) => kind === 'connected' && met.resolve())
   await bob.agent.connect(address)
   await met.promise
   const weights = { layer: 0, weights: Float32Array.of(1), biases: Float32Array.of(1) }
@@ -109,9 +113,9 @@ test('where the log is required and cannot be written, nobody gets in', async ()
     const address = `/memory/unwritable-${mode}`
     await using alice = await createAgent({ name: 'alice', audit, listen: [address] })
     await using bob = await createAgent({ name: 'bob' })
-    const token = await alice.issueJoinToken()
+    const token = await alice.invite()
     // Whatever stops it: here it is closed before its agent.
-    await alice.auditLog?.close()
+    await alice.security.auditLog?.close()
     if (mode === 'required') await assert.rejects(bob.join(token), { code: 'SESSION_BUSY' })
     else assert.equal(await bob.join(token), alice.id)
   }
@@ -119,7 +123,7 @@ test('where the log is required and cannot be written, nobody gets in', async ()
 
 test('an agent without the setting has no log', async () => {
   await using alice = await createAgent({ name: 'alice' })
-  assert.equal(alice.auditLog, undefined)
+  assert.equal(alice.security.auditLog, undefined)
   assert.ok(utf8Encode(alice.id).length > 0)
 })
 
@@ -145,5 +149,5 @@ test('a log that cannot be opened stops an agent that needs it, and no other', {
   const required = createAgent({ name: 'alice', audit: { mode: 'required', file } })
   await assert.rejects(required, { code: 'NODE_AUDIT', message: /cannot open/ })
   await using alice = await createAgent({ name: 'alice', audit: { mode: 'best-effort', file } })
-  assert.equal(alice.auditLog, undefined)
+  assert.equal(alice.security.auditLog, undefined)
 })

@@ -52,7 +52,7 @@ test('homes inside homes are saved and restored as homes', { tags: ['slow'] }, a
   for (const name of inner) {
     await using agent = await createAgent({ home: join(home, name), listen: [`/memory/inner`] })
     await agent.send(other.id, 'data', new Uint8Array(1), { receipt: 'none' })
-    await agent.issueJoinToken()
+    await agent.invite()
     for (const file of ['ballots/1', 'notes/one', 'audit/old']) put(join(home, name, file), 'x')
   }
   const { left } = await saveFolder({ folder: home, target, features: [notes] })

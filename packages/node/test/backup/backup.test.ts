@@ -26,7 +26,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 const textOf = (payload: unknown) => new TextDecoder().decode(payload as Uint8Array)
 
 async function inboxOf(agent: NodeAgent): Promise<string[]> {
-  const reader = agent.inbox()
+  const reader = agent.mail.inbox()
   const found: string[] = []
   for (;;) {
     const mail = await reader.next({ timeoutMs: 300 })
@@ -45,8 +45,8 @@ test('a restored agent is who it was, and its mail is taken for what it is', asy
   const alice = await createAgent({ name: 'alice', home, listen: ['/memory/backup-alice'] })
   const bob = await createAgent({ name: 'bob', listen: ['/memory/backup-bob'] })
   const { id } = alice
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await alice.issueJoinToken()
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await alice.invite()
   const send = (from: NodeAgent, to: NodeAgent, text: string, idempotencyKey?: string) =>
     from.send(to.id, 'data', bytes(text), { receipt: 'stored', idempotencyKey })
   await send(bob, alice, 'unread')
@@ -75,10 +75,10 @@ test('a restored agent is who it was, and its mail is taken for what it is', asy
   await send(restored, bob, 'new 2')
   assert.deepEqual(await inboxOf(bob), ['before', 'after 1', 'after 2', 'new 1', 'new 2'])
   assert.deepEqual(await inboxOf(restored), ['unread'])
-  const letters = restored.mailbox.deadLetters().map(({ reason }) => reason)
+  const letters = restored.mail.box.deadLetters().map(({ reason }) => reason)
   assert.match(letters.join(), /^restored from a backup[^,]*$/)
   assert.deepEqual(
-    restored.mailbox.stats.outbox.map(({ to }) => to),
+    restored.mail.box.stats.outbox.map(({ to }) => to),
     [stranger.id],
   )
   await Promise.all([restored.close(), bob.close(), stranger.close()])
@@ -153,7 +153,7 @@ test('a restored agent signs no tree of its audit log that differs from one that
   const audit = { mode: 'required' } as const
   const note = (agent: NodeAgent, policy: string) => {
     const fields = { event: 'changed', policy, digest: '', timestamp: '' } as const
-    return agent.auditLog?.append({ kind: 'POLICY', fields })
+    return agent.security.auditLog?.append({ kind: 'POLICY', fields })
   }
   /** What others may have kept: each size under each name, with its root. */
   const signed = new Map<string, string>()
@@ -161,7 +161,7 @@ test('a restored agent signs no tree of its audit log that differs from one that
     const agent = await createAgent({ home, audit })
     for (const policy of policies) {
       await note(agent, policy)
-      const [origin, size, tree] = (await agent.auditLog?.checkpoint())?.split('\n') ?? []
+      const [origin, size, tree] = (await agent.security.auditLog?.checkpoint())?.split('\n') ?? []
       const before = signed.get(`${origin} ${size}`)
       assert.ok(before === undefined || before === tree, `two trees of size ${size}`)
       signed.set(`${origin} ${size}`, tree ?? '')

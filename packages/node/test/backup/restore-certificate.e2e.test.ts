@@ -18,7 +18,7 @@ test('a restore says if the certificate has expired or ends soon', async () => {
   const [home, from] = [place('home'), place('backup')]
   {
     await using agent = await createAgent({ home })
-    await agent.certificates.enrol(await running.token('ann'))
+    await agent.security.certificates.enrol(await running.token('ann'))
   }
   await saveFolder({ folder: home, target: from })
   const issued = running.authority.certificates(10).find(({ subject }) => subject.includes('ann'))

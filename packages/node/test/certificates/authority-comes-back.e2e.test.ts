@@ -46,7 +46,7 @@ test('what an authority revoked while it was away holds as soon as it is back', 
       url: `https://${host}:${https}`,
     })
     assert.ok(token.ok)
-    await agent.certificates.enrol(token.value.text)
+    await agent.security.certificates.enrol(token.value.text)
     return agent
   }
 

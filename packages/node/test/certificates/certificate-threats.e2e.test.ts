@@ -50,7 +50,7 @@ async function scene(bobs: AgentOptions = {}): Promise<Scene> {
   return { swarm, alice, bob, line, address, heard, [Symbol.asyncDispose]: close }
 }
 
-const counts = ({ agent }: CertifiedAgent) => agent.securityLog.counts
+const counts = ({ agent }: CertifiedAgent) => agent.security.log.counts
 
 test('eavesdropping: neither words nor names nor certificates are on the line', async () => {
   await using it = await scene()

@@ -38,10 +38,10 @@ test('a revoked agent does not get as far as a session', async () => {
   const address = alice.agent.addresses[0] as string
   await bob.agent.connect(address)
   const ended = nextEnd(bob.agent)
-  await swarm.revoke(bob, alice.agent.certificates.verifier as never)
+  await swarm.revoke(bob, alice.agent.security.certificates.verifier as never)
   await ended
   await assert.rejects(bob.agent.connect(address))
-  const { counts } = alice.agent.securityLog
+  const { counts } = alice.agent.security.log
   // Once for the open session, once for TLS.
   assert.equal(counts['certificate-revoked'], 2)
   assert.equal(counts['handshake-refused'], undefined)

@@ -8,7 +8,7 @@ import { VirtualClock, verifies } from '@myelin/testkit'
 
 const hello = new TextEncoder().encode('hello')
 const forward = { layer: 0, values: Float32Array.of(1) }
-const kinds = (agent: NodeAgent) => Object.keys(agent.securityLog.counts)
+const kinds = (agent: NodeAgent) => Object.keys(agent.security.log.counts)
 
 test('two agents that have only an authority in common talk, within their certificates', async () => {
   verifies('R069', 'R178')
@@ -71,7 +71,7 @@ test('where certificates are required, trust alone does not do', async () => {
   await alice.agent.trust.add({ agent: id, roles: ['member'], source: 'manual', addedMs: 1 })
   await assert.rejects(friend.agent.connect(addressOf(alice)), { code: 'SESSION_CERTIFICATE' })
   // Nor does a join token, which stays good.
-  const token = await alice.agent.issueJoinToken()
+  const token = await alice.agent.invite()
   await assert.rejects(friend.agent.join(token), { code: 'SESSION_CERTIFICATE' })
   const bob = await swarm.agent('bob')
   assert.equal(await bob.agent.join(token), alice.agent.id)
@@ -86,7 +86,7 @@ test('a revoked agent is out of its open session, and comes back neither anew no
   await bob.agent.connect(addressOf(alice))
   await carol.agent.connect(addressOf(alice))
   const ended = nextEnd(bob.agent)
-  await swarm.revoke(bob, alice.agent.certificates.verifier as never)
+  await swarm.revoke(bob, alice.agent.security.certificates.verifier as never)
   assert.equal(await ended, 'SESSION_CERTIFICATE_REVOKED')
   assert.deepEqual(
     alice.agent.peers().map(({ name }) => name),
@@ -111,6 +111,6 @@ test('a session ends with the certificate that it stands on, and a renewed one o
   await clock.advance(60_000)
   assert.equal(await ended, 'SESSION_CERTIFICATE_EXPIRED')
   await assert.rejects(bob.agent.connect(alice.agent.id), { code: 'SESSION_CERTIFICATE_EXPIRED' })
-  bob.agent.certificates.show({ chain: renewed })
+  bob.agent.security.certificates.show({ chain: renewed })
   await bob.agent.connect(alice.agent.id)
 })

@@ -25,7 +25,7 @@ async function enrolled(name: string, revocation: 'soft' | 'hard' = 'soft'): Pro
     listen: [`/ip4/${host}/tcp/0`],
     certificates: { admission: 'require', revocation },
   })
-  await agent.certificates.enrol(await running.token(name))
+  await agent.security.certificates.enrol(await running.token(name))
   return agent
 }
 
@@ -58,16 +58,16 @@ test('where revocation must be known, nobody gets in before it is', async () => 
   // Each has the lists of both authorities when its own chain holds before itself.
   await Promise.all([dave, erin].map(knowsLists))
   await erin.connect(address)
-  assert.ok(dave.certificates.credentials?.ocsp !== undefined, 'its own status is stapled')
+  assert.ok(dave.security.certificates.credentials?.ocsp !== undefined, 'its own status is stapled')
   const offline = await createAgent({
     certificates: { admission: 'require', revocation: 'hard', anchors: roots() },
   })
   await assert.rejects(offline.connect(address), { code: 'SESSION_CERTIFICATE' })
-  assert.ok(offline.securityLog.recent().some(({ reason }) => reason === 'revocation_unknown'))
+  assert.ok(offline.security.log.recent().some(({ reason }) => reason === 'revocation_unknown'))
   await offline.close()
 })
 
-function knowsLists({ certificates }: NodeAgent): Promise<void> {
+function knowsLists({ security: { certificates } }: NodeAgent): Promise<void> {
   const { verifier, credentials } = certificates
   const holds = () => verifier?.verify(credentials?.chain ?? []).ok === true
   return new Promise((resolve) => {

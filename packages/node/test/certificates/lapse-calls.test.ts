@@ -91,7 +91,7 @@ test('a revoked certificate is no lapse', async () => {
   await using scene = await pair()
   const { ann, bob, swarm, call } = scene
   const list = await swarm.authority.revoke(ann.issued.certificate.serialNumber)
-  assert.ok(list.ok && bob.agent.certificates.verifier?.updateCrl(list.value.encoded).ok)
+  assert.ok(list.ok && bob.agent.security.certificates.verifier?.updateCrl(list.value.encoded).ok)
   await eventually(() => ann.agent.peers().length === 0)
   await assert.rejects(call(), { code: 'SESSION_CERTIFICATE_REVOKED' })
 })

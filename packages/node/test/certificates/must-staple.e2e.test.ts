@@ -105,7 +105,7 @@ test('who dials insists on the answer that a certificate promises, and the serve
   {
     await using silent = await createAgent({ listen, tls })
     await assert.rejects(
-      bob.join(await silent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+      bob.join(await silent.invite({ roles: ['member'] }), { roles: ['member'] }),
       {
         code: 'TRANSPORT_UNTRUSTED',
         message: /OCSP/,
@@ -116,7 +116,7 @@ test('who dials insists on the answer that a certificate promises, and the serve
   await using alice = await createAgent({ listen, tls })
   await asked.promise
   // The answer is on its way to her: until she has it, he is refused.
-  const token = await alice.issueJoinToken()
+  const token = await alice.invite()
   const join = async (): Promise<string> => {
     const joined = await bob.join(token).catch((error) => error.code)
     return joined === 'TRANSPORT_UNTRUSTED' ? join() : joined

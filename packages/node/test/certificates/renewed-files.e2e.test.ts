@@ -49,7 +49,7 @@ function shownBy({ addresses }: NodeAgent): Promise<string> {
 }
 
 /** The same at a door for bundles, where both sides say first that they can do TLS (RFC 9174 §4.2). */
-function shownToBundles({ bundles }: NodeAgent): Promise<string> {
+function shownToBundles({ network: { bundles } }: NodeAgent): Promise<string> {
   return new Promise((resolve, reject) => {
     const plain = connectPlain(portOf(bundles?.addresses[0] ?? ''), '127.0.0.1')
     plain.on('error', reject).write(Uint8Array.of(...Buffer.from('dtn!'), 4, 1))
@@ -159,8 +159,8 @@ test('who dials believes renewed authorities, and those of before no more', asyn
   const { logger, next } = listening()
   const caFile = await write('authorities.pem', first.cert)
   await using bob = await createAgent({ tls: { caFile }, clock, logger })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  const token = await bella.issueJoinToken()
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  const token = await bella.invite()
   await assert.rejects(bob.join(token), { code: 'TRANSPORT_UNTRUSTED' })
   const taken = next('certificate-files-renewed')
   await write('authorities.pem', second.cert)
@@ -181,7 +181,7 @@ test('agents are judged by renewed anchors, and show a renewed chain', async () 
   const chainFile = await write('chain.pem', old.chain)
   const files = { anchors: undefined, anchorsFile, chainFile }
   const bob = await swarm.agent('bob', { shows: 'nothing', certificates: files, logger })
-  const shown = () => bob.agent.certificates.credentials?.chain[0]
+  const shown = () => bob.agent.security.certificates.credentials?.chain[0]
   assert.deepEqual(shown(), old.issued.certificate.encoded)
   await assert.rejects(alice.agent.connect(addressOf(bob)), { code: 'SESSION_CERTIFICATE' })
   const taken = next('certificate-files-renewed')
@@ -190,7 +190,7 @@ test('agents are judged by renewed anchors, and show a renewed chain', async () 
   await clock.advance(30_000)
   await taken
   assert.deepEqual(shown(), alice.issued.certificate.encoded)
-  const judged = bob.agent.certificates.peers?.judge(alice.agent.id, {
+  const judged = bob.agent.security.certificates.peers?.judge(alice.agent.id, {
     chain: [alice.issued.certificate.encoded, ...alice.issued.chain.slice(1)],
     ocsp: undefined,
   })

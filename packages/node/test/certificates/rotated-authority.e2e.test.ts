@@ -50,7 +50,7 @@ test('the list of the next generation does not vouch for a certificate of the fi
   await using both = await twoGenerations({ certificates: { revocation: 'hard' } })
   const { swarm, old, young } = both
   await swarm.revoke(old)
-  const { verifier } = young.agent.certificates
+  const { verifier } = young.agent.security.certificates
   for (const label of ['root-1', 'europe-2'])
     verifier?.updateCrl(swarm.authority.lists.newest(label)?.encoded as Uint8Array)
   assert.ok(verifier?.verify(young.issued.chain).ok)

@@ -37,13 +37,13 @@ async function world(
   const hub = await complete(
     boot('hub', { ...options, trust: others.map(({ id }) => ({ agent: id })) }),
   )
-  hub.watchPeers((event) => events.push(event))
+  hub.sessions.watch((event) => events.push(event))
   for (const [i, other] of others.entries()) {
     const addedMs = 0
     const entry = { agent: hub.id, roles: ['member'], source: 'manual', addedMs } as const
     await complete(other.trust.add(entry))
-    hub.learn({ agent: other.id, addresses: [`/memory/n${i}.1`] })
-    other.learn({ agent: hub.id, addresses: ['/memory/hub.1'] })
+    hub.sessions.learn({ agent: other.id, addresses: [`/memory/n${i}.1`] })
+    other.sessions.learn({ agent: hub.id, addresses: ['/memory/hub.1'] })
   }
   return {
     simulation,
@@ -79,7 +79,7 @@ test('idle sessions end but for the most recently used, the kept, the used and t
       // As long as it is open.
     }
   })
-  hub.keep(kept.id)
+  hub.sessions.keep(kept.id)
   const stream = await complete(hub.stream(busy.id, 'flow'))
   await complete(asking.connect(hub.id))
   for (const agent of [first, second, third]) {
@@ -88,7 +88,7 @@ test('idle sessions end but for the most recently used, the kept, the used and t
   }
   await simulation.advance(30_000)
   assert.deepEqual(connected(scene).sort(), ids([kept, busy, asking, third]).sort())
-  assert.deepEqual(hub.poolStats().evicted, {
+  assert.deepEqual(hub.stats().sessions.evicted, {
     idle: 2,
     lifetime: 0,
     unhealthy: 0,
@@ -103,7 +103,7 @@ test('idle sessions end but for the most recently used, the kept, the used and t
   stream.finish()
   // What was ended is opened again when it is needed.
   await complete(hub.send(first.id, 'data', new Uint8Array(1)))
-  const { created, reused, open, dialled } = hub.poolStats()
+  const { created, reused, open, dialled } = hub.stats().sessions
   assert.deepEqual({ created, open, dialled }, { created: 6, open: 5, dialled: 4 })
   assert.ok(reused >= 0)
   await scene.close()
@@ -117,14 +117,14 @@ test('a session is used again and again; beyond the most that may be open the on
   const got: number[] = []
   a.handle('data', ({ payload }) => void got.push(payload[0] as number))
   for (let i = 0; i < 10; i += 1) await complete(hub.send(a.id, 'data', new Uint8Array([i])))
-  await complete(hub.ping(a.id))
+  await complete(hub.sessions.ping(a.id))
   assert.deepEqual(got, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9])
-  const { created, reused } = hub.poolStats()
+  const { created, reused } = hub.stats().sessions
   assert.deepEqual([created, reused], [1, 9])
   await complete(hub.connect(b.id))
   await complete(hub.connect(c.id))
   assert.deepEqual(connected(scene), ids([b, c]))
-  assert.equal(hub.poolStats().evicted.limit, 1)
+  assert.equal(hub.stats().sessions.evicted.limit, 1)
   await scene.close()
 })
 
@@ -139,7 +139,7 @@ test('who finds all sessions in use waits for one to end, in line, within bounds
   await simulation.advance(100)
   const attempts = Promise.allSettled([one, two, three].map(({ id }) => hub.connect(id)))
   await simulation.advance(10)
-  assert.equal(hub.poolStats().waiting, 2)
+  assert.equal(hub.stats().sessions.waiting, 2)
   await simulation.advance(1000)
   await complete(hub.disconnect(busy.id))
   const [first, second, third] = await complete(attempts)
@@ -147,14 +147,14 @@ test('who finds all sessions in use waits for one to end, in line, within bounds
   // The first one's session is idle then, and makes room for the second.
   assert.equal(second?.status, 'fulfilled')
   assert.equal(third?.status === 'rejected' && third.reason.code, 'FABRIC_POOL_FULL')
-  hub.keep(two.id)
+  hub.sessions.keep(two.id)
   const late = await complete(Promise.allSettled([hub.connect(three.id)]))
   assert.equal(late[0]?.status === 'rejected' && late[0].reason.code, 'FABRIC_POOL_TIMEOUT')
   assert.match(
     String(late[0]?.status === 'rejected' && late[0].reason.message),
     /pool\.sessionsMax/,
   )
-  assert.equal(hub.poolStats().refused, 2)
+  assert.equal(hub.stats().sessions.refused, 2)
   await scene.close()
 })
 
@@ -190,9 +190,9 @@ test('an old session is replaced under traffic in both directions: nothing is lo
   const all = Array.from({ length: 400 }, (_, i) => i)
   assert.deepEqual(got.other, all)
   assert.deepEqual(got.hub, all)
-  const replaced = [hub, other].map((agent) => agent.poolStats().evicted.lifetime)
+  const replaced = [hub, other].map((agent) => agent.stats().sessions.evicted.lifetime)
   assert.ok((replaced[0] ?? 0) + (replaced[1] ?? 0) >= 5, `${replaced} replacements`)
-  assert.ok(hub.poolStats().open <= 2)
+  assert.ok(hub.stats().sessions.open <= 2)
   for (const event of scene.events)
     if (event.kind === 'disconnected') assert.equal(event.code, 'SESSION_GOING_AWAY')
   await scene.close()
@@ -213,7 +213,7 @@ test('a session whose pings stay unanswered is unhealthy, is left and replaced',
   simulation.network.healAll()
   await complete(sent)
   await complete(hub.send(other.id, 'data', new Uint8Array(1)))
-  const { evicted, open } = hub.poolStats()
+  const { evicted, open } = hub.stats().sessions
   assert.deepEqual([evicted.unhealthy, open], [1, 1])
   const fault = scene.events.find((event) => event.kind === 'unhealthy')
   assert.deepEqual([fault?.fault, fault?.agent], ['unresponsive', other.id])
@@ -233,7 +233,7 @@ test('a session whose round trips are long on average is slow, and replaced', as
   await simulation.advance(20_000)
   const fault = scene.events.find((event) => event.kind === 'unhealthy')
   assert.ok(fault?.fault === 'slow' && (fault.roundTripMs ?? 0) > 100)
-  assert.deepEqual([hub.poolStats().open, hub.poolStats().created], [1, 2])
+  assert.deepEqual([hub.stats().sessions.open, hub.stats().sessions.created], [1, 2])
   await scene.close()
 })
 
@@ -254,7 +254,7 @@ test('a peer whose handlers take nothing makes its session unhealthy; messages g
   const fault = scene.events.find((event) => event.kind === 'unhealthy')
   assert.equal(fault?.fault, 'stalled')
   await complete(hub.send(other.id, 'data', new Uint8Array(1)))
-  await complete(hub.ping(other.id))
+  await complete(hub.sessions.ping(other.id))
   await scene.close()
 })
 
@@ -266,7 +266,7 @@ test('a kept peer is called again and again, which is told; let go of, it is not
   })
   const { simulation, hub, others, kinds } = scene
   const [other] = others as [NodeAgent]
-  const held = hub.keep(other.id)
+  const held = hub.sessions.keep(other.id)
   await simulation.until(() => kinds().includes('connected'), 10_000)
   simulation.network.breakOne()
   await simulation.until(() => kinds().filter((kind) => kind === 'connected').length === 2, 60_000)
@@ -292,7 +292,7 @@ test('a kept peer is called again and again, which is told; let go of, it is not
   simulation.network.breakOne()
   await simulation.advance(600_000)
   assert.deepEqual(kinds(), ['disconnected'])
-  assert.throws(() => hub.keep('nobody'), { code: 'FABRIC_PEER_UNKNOWN' })
+  assert.throws(() => hub.sessions.keep('nobody'), { code: 'FABRIC_PEER_UNKNOWN' })
   await scene.close()
 })
 
@@ -413,7 +413,7 @@ test('many messages of one turn are acknowledged by few, and a process that rest
   )
   await complete(last)
   assert.equal(handled, 2002)
-  assert.equal(again.deliveryCounts.delivered, 1)
+  assert.equal(again.stats().deliveries.delivered, 1)
   assert.equal(again.id, other.id)
   await complete(Promise.all([hub.close(), again.close()]))
 })
@@ -425,7 +425,7 @@ test('who stops waiting for a session takes it from nobody else', async () => {
   const [ann, ben] = others as [NodeAgent, NodeAgent]
   const stop = new AbortController()
   const impatient = hub.connect(ann.id, { signal: stop.signal })
-  const kept = hub.keep(ben.id)
+  const kept = hub.sessions.keep(ben.id)
   const answers = Promise.all(
     others.map(({ id }) => hub.request(id, 'echo', new Uint8Array([7]), { timeoutMs: 5000 })),
   )

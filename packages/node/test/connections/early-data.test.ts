@@ -71,7 +71,7 @@ async function apart(earlyData: { readonly alice?: boolean; readonly bob?: boole
     handledAfter.push(trips().callee)
     return payload
   })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   /** Returns the round trips until the request was handled, and until it was answered. */
   const ask = async (isRepeatable: boolean, bytes = 100) => {
     await bob.disconnect(alice.id)

@@ -19,17 +19,17 @@ test('agents talk over a slow and narrow wire, and notice when it is cut', async
   await using wire = await proxyTo(there, quality)
   await using bob = await createAgent()
   const addresses = [`/ip4/127.0.0.1/tcp/${wire.port}`]
-  await bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+  await bob.join(await alice.invite({ addresses, roles: ['member'] }), {
     roles: ['member'],
   })
   // Timers may be a millisecond early.
-  assert.ok((await bob.ping(alice.id)) >= 2 * 20 - 2)
+  assert.ok((await bob.sessions.ping(alice.id)) >= 2 * 20 - 2)
   const payload = crypto.getRandomValues(new Uint8Array(60_000))
   const startMs = performance.now()
   assert.deepEqual((await bob.request(alice.id, 'echo', payload)).payload, payload)
   assert.ok(performance.now() - startMs >= 2 * (20 + 60) - 2, 'no faster than the wire')
   const gone = new Promise<void>((resolve) => {
-    bob.watchPeers(({ kind }) => kind === 'disconnected' && resolve())
+    bob.sessions.watch(({ kind }) => kind === 'disconnected' && resolve())
   })
   assert.equal(wire.cut(), 1)
   await gone

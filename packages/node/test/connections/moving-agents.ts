@@ -23,8 +23,8 @@ for (const ending of ['', '/ws', '/tls']) {
   const alice = await createAgent({ listen: [`/ip4/${server}/tcp/0${ending}`], transports, clock })
   const bob = await createAgent({ transports, clock })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await bob.ping(alice.id)
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await bob.sessions.ping(alice.id)
   pairs.push([alice, bob] as const)
 }
 move()

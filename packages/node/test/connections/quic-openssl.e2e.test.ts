@@ -18,7 +18,7 @@ test('agents talk over QUIC and in datagrams through one port', { skip }, async 
   await using alice = await createAgent({ quic, listen: [udp, `${udp}/quic-v1`] })
   await using bob = await createAgent({ quic, listen: ['/ip4/127.0.0.1/udp/0'] })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const large = new Uint8Array(300_000).fill(7)
   assert.deepEqual((await bob.request(alice.id, 'echo', large)).payload, large)
   const heard = Promise.withResolvers<Uint8Array>()

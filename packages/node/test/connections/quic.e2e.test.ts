@@ -16,7 +16,7 @@ test('agents talk over QUIC without any configuration of it', async () => {
   await using bob = await createAgent()
   alice.handle('echo', ({ payload }) => payload)
   assert.match(alice.addresses.join(), /^\/ip4\/127\.0\.0\.1\/udp\/\d+\/quic-v1\/p2p\//)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const large = new Uint8Array(300_000).fill(7)
   assert.deepEqual((await bob.request(alice.id, 'echo', large)).payload, large)
 })
@@ -36,7 +36,7 @@ test('a session that begins with early data has streams in both directions', asy
     stream.finish()
     return payload
   })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await bob.disconnect(alice.id)
   const payload = Uint8Array.of(1, 2, 3)
   const answer = await bob.request(alice.id, 'echo', payload, { isRepeatable: true })
@@ -74,12 +74,12 @@ test('who ends QUIC on the way and opens it anew is found out by the session', a
     })
   })
   const { addresses } = middle
-  const joining = bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+  const joining = bob.join(await alice.invite({ addresses, roles: ['member'] }), {
     roles: ['member'],
   })
   await assert.rejects(joining, { code: 'SESSION_HANDSHAKE_DECRYPT' })
   assert.equal(
-    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] }),
     alice.id,
   )
 })
@@ -121,7 +121,7 @@ test('nothing of what agents say over QUIC can be read on the way, not even who 
   const marker = 'MARKER-51d0-of-the-application'
   alice.handle('echo', ({ payload }) => payload)
   const addresses = [`/ip4/127.0.0.1/udp/${line.port}/quic-v1`]
-  await bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+  await bob.join(await alice.invite({ addresses, roles: ['member'] }), {
     roles: ['member'],
   })
   const payload = new TextEncoder().encode(marker.repeat(2_000))

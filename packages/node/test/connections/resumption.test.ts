@@ -24,7 +24,7 @@ async function joined(resumption = true): Promise<Two> {
   const alice = await createAgent({ name: 'alice', listen, session })
   const bob = await createAgent({ name: 'bob', session })
   alice.handle('echo', ({ payload }) => payload)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const again = async () => {
     await bob.disconnect(alice.id)
     const answer = await bob.request(alice.id, 'echo', bytes('hello'))
@@ -74,7 +74,7 @@ test('the roles of an agent that comes back are those that it has now', async ()
   await alice.trust.add({ ...entry, roles: ['observer'] })
   await bob.disconnect(alice.id)
   const connected = Promise.withResolvers<readonly string[]>()
-  alice.watchPeers((event) => {
+  alice.sessions.watch((event) => {
     if (event.kind === 'connected') connected.resolve(event.peer.roles)
   })
   await bob.connect(alice.id)

@@ -29,7 +29,7 @@ test('agents talk over WebSocket without any configuration of it', async () => {
   await using bob = await createAgent()
   alice.handle('echo', ({ payload }) => payload)
   assert.match(alice.addresses.join(), /^\/ip4\/127\.0\.0\.1\/tcp\/\d+\/ws\/p2p\//)
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   const large = new Uint8Array(300_000).fill(7)
   assert.deepEqual((await bob.request(alice.id, 'echo', large)).payload, large)
 })
@@ -55,12 +55,12 @@ test('agents talk over TLS and secure WebSocket, with keys from files or as PEM'
       await using alice = await createAgent({ listen: [address], tls: own ?? {} })
       await using bob = await createAgent({ tls: theirs ?? {} })
       alice.handle('echo', ({ payload }) => payload)
-      await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+      await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
       const answer = await bob.request(alice.id, 'echo', bytes('hello'))
       assert.deepEqual(answer.payload, bytes('hello'))
       await using stranger = await createAgent()
       await assert.rejects(
-        stranger.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] }),
+        stranger.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] }),
       )
     }
 })
@@ -83,7 +83,7 @@ test('an agent trusts the authorities of the operating system where it is told t
       console.log(await bob.join(process.argv[1]).catch(({ code }) => code))`
     const words = ['--conditions=@myelin/source', '--input-type=module', '-e', program]
     const env = { ...process.env, SSL_CERT_FILE: systemFile, SSL_CERT_DIR: folder }
-    const token = await alice.issueJoinToken()
+    const token = await alice.invite()
     const options = { env, cwd: import.meta.dirname }
     return (await promisify(execFile)(process.execPath, [...words, token], options)).stdout.trim()
   }
@@ -138,7 +138,7 @@ test('who ends TLS on the way and opens it anew is found out by the session', {
       })
     })
     const addresses = middle?.addresses ?? [target]
-    return await bob.join(await alice.issueJoinToken({ addresses, roles: ['member'] }), {
+    return await bob.join(await alice.invite({ addresses, roles: ['member'] }), {
       roles: ['member'],
     })
   }

@@ -15,8 +15,8 @@ const [client, between, server] = await Promise.all([
   createAgent({ name: 'between', listen: ['/memory/tunnels-between'] }),
   createAgent({ name: 'server' }),
 ])
-await client.join(await between.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-await server.join(await between.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+await client.join(await between.invite({ roles: ['member'] }), { roles: ['member'] })
+await server.join(await between.invite({ roles: ['member'] }), { roles: ['member'] })
 after(async () => {
   for (const agent of [client, server, between]) await agent.close({ drainMs: 0 })
 })
@@ -75,7 +75,7 @@ test('what cannot be a tunnel, leads nowhere or in circles is refused, and nobod
 
 test('a refused tunnel takes another neighbour, and so does the next one at once', async () => {
   await using lost = await createAgent({ name: 'lost', listen: ['/memory/tunnels-lost'] })
-  await client.join(await lost.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await client.join(await lost.invite({ roles: ['member'] }), { roles: ['member'] })
   const refusing = tunnelsOf(lost, () => undefined)
   await refusing.listen(tunnelAddress(lost.id), (stream) => stream.destroy())
   await using listener = await there.listen(tunnelAddress(server.id), (stream) => stream.destroy())

@@ -10,6 +10,7 @@ import { systemClock } from '@myelin/base/system'
 import {
   type Control,
   connectControl,
+  coreOf,
   createAgent,
   createLogger,
   localControl,
@@ -52,8 +53,8 @@ async function scene(): Promise<Scene> {
 
 /** Bob joins; with the pong, the session is open on alice's side too. */
 async function meet(alice: NodeAgent, bob: NodeAgent): Promise<void> {
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await bob.ping(alice.id)
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  await bob.sessions.ping(alice.id)
 }
 
 /** A caller that writes what it likes. */
@@ -189,7 +190,7 @@ test('an invitation lets one agent in, in its role, and names the addresses aske
   const joined = await localControl(parts).call('join', { token })
   assert.deepEqual([joined.agent, joined.name], [alice.id, 'alice'])
   assert.deepEqual(alice.trust.get(carol.id)?.roles, ['worker'])
-  assert.equal(carol.memory.get(alice.id)?.isJoined, true)
+  assert.equal(coreOf(carol).peerMemory.get(alice.id)?.isJoined, true)
   await using dave = await createAgent({ name: 'dave' })
   const again = localControl({ ...parts, agent: dave }).call('join', { token })
   await assert.rejects(again, { code: 'SESSION_TOKEN_UNKNOWN' })
@@ -218,7 +219,9 @@ test('an address given with the trust is remembered', async () => {
   await carol.trust.add({ agent: around.alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   const agent = `/memory/control-carol/p2p/${carol.id}`
   await around.control.call('trust-add', { agent, name: 'carol' })
-  assert.deepEqual(around.alice.memory.get(carol.id)?.addresses, ['/memory/control-carol'])
+  assert.deepEqual(coreOf(around.alice).peerMemory.get(carol.id)?.addresses, [
+    '/memory/control-carol',
+  ])
   assert.equal((await around.control.call('ping', { to: 'carol' })).agent, carol.id)
 })
 
@@ -326,7 +329,7 @@ test('no token and no payload reaches the log', async () => {
   await using bob = await createAgent({ name: 'bob', logger })
   bob.handle('echo', (message) => message.payload)
   await bob.join(token)
-  await bob.ping(alice.id)
+  await bob.sessions.ping(alice.id)
   const secret = payload('a secret of ours')
   await control.call('request', { to: 'bob', type: 'echo', payload: secret })
   await assert.rejects(control.call('join', { token: `${token}x` }))
@@ -350,7 +353,7 @@ test('the commands reach the agent of a program that lets them', async (t) => {
 
 test('the home is read once for calls that arrive together, and again for the next', async (t) => {
   await using around = await scene()
-  const { mock } = t.mock.method(around.alice, 'refreshHome')
+  const { mock } = t.mock.method(coreOf(around.alice).homeWatch, 'refresh')
   await Promise.all(Array.from({ length: 10 }, () => around.control.call('status', {})))
   assert.equal(mock.callCount(), 1)
   await around.control.call('status', {})

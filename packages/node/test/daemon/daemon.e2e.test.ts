@@ -68,14 +68,14 @@ function start({
 /** A new agent that has joined the daemon and is connected. */
 async function joined({ agent }: Daemon, name = 'bob'): Promise<NodeAgent> {
   const created = await createAgent({ name, ...callerTls })
-  await created.join(await agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  await created.ping(agent.id)
+  await created.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
+  await created.sessions.ping(agent.id)
   return created
 }
 
 function nextEvent(agent: Agent, kind: PeerEvent['kind']): Promise<PeerEvent> {
   return new Promise((resolve) => {
-    const watch = agent.watchPeers((event) => {
+    const watch = agent.sessions.watch((event) => {
       if (event.kind !== kind) return
       watch[Symbol.dispose]()
       resolve(event)
@@ -111,7 +111,7 @@ test('at its end a daemon lets nobody in and answers what it has begun', async (
   const { handler, begun, open } = gated()
   const daemon = await start({ prepare: (agent) => agent.handle('data', handler) })
   await using bob = await joined(daemon)
-  const token = await daemon.agent.issueJoinToken()
+  const token = await daemon.agent.invite()
   const answer = bob.request(daemon.agent.id, 'data', bytes('slow work'))
   await begun
   const ended = nextEvent(bob, 'disconnected')
@@ -161,7 +161,7 @@ test('a slow handler holds up its own sender, who is granted no more bytes, and 
   )
   await begun
   // The pong comes behind all that the window let through.
-  await bob.ping(daemon.agent.id)
+  await bob.sessions.ping(daemon.agent.id)
   const held = daemon.agent.peers().find((peer) => peer.agent === bob.id)?.stats.heldBytes ?? 0
   // A message in parts counts when it is whole: one may stand above the window.
   assert.ok(held > 64 * kib && held <= windowBytes + 65 * kib, `${held} bytes are held`)
@@ -181,7 +181,7 @@ test('a peer beyond limits.sessionsMax is refused and told that the agent is bus
     logger,
   })
   await using _bob = await joined(daemon)
-  const token = await daemon.agent.issueJoinToken()
+  const token = await daemon.agent.invite()
   await using carol = await createAgent({ name: 'carol', ...callerTls })
   await assert.rejects(carol.join(token), { code: 'SESSION_BUSY' })
   assert.ok(events.some(({ event, kind }) => event === 'security' && kind === 'session-refused'))
@@ -197,7 +197,7 @@ test('a daemon connects to its configured peers and to no others', async () => {
   await using bob = await startBob()
   assert.equal((await connected(bob)).agent, alice.agent.id)
   // Time enough for a session with carol, were one begun together with this one.
-  for (let i = 0; i < 50; i += 1) await bob.agent.ping(alice.agent.id)
+  for (let i = 0; i < 50; i += 1) await bob.agent.sessions.ping(alice.agent.id)
   assert.deepEqual(
     bob.agent.peers().map((peer) => peer.agent),
     [alice.agent.id],
@@ -224,7 +224,7 @@ test('a session that ends is opened again, when the peer is back', async () => {
   const first = await start({ home: aliceHome, listen })
   const home = join(root, 'bob-back')
   await using before = await createAgent({ name: 'bob', ...callerTls, home })
-  await before.join(await first.agent.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await before.join(await first.agent.invite({ roles: ['member'] }), { roles: ['member'] })
   await before.close()
   // Joined once, found again: no address stands in the configuration.
   const { events, logger } = recorder()
@@ -339,7 +339,7 @@ test('settings that are read again take effect on open sessions, and what cannot
   await using _daemon = daemon
   await using bob = await joined(daemon)
   const ended: PeerEvent[] = []
-  bob.watchPeers((event) => void (event.kind === 'disconnected' && ended.push(event)))
+  bob.sessions.watch((event) => void (event.kind === 'disconnected' && ended.push(event)))
   assert.deepEqual(await daemon.reload(), { changed: [], waiting: [] })
 
   const { rates } = daemon.agent.configuration

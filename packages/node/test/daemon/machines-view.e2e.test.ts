@@ -14,7 +14,8 @@ import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine
 import { type AgentId, AgentKeys, MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } from '@myelin/node'
 import { eventually, freePort, VirtualClock } from '@myelin/testkit'
-import { coreOf, knownMachines } from '../../src/control/known-machines.ts'
+import { knownMachines } from '../../src/control/known-machines.ts'
+import { coreOf } from '../../src/core.ts'
 import { TripProbes } from '../../src/daemon/machines/trip-probes.ts'
 
 const column = { state: 0, contact: 2, path: 3, expiry: 7, roles: 6, note: 8 }
@@ -39,7 +40,7 @@ async function boot(t: TestContext, name: string, options: CreateAgentOptions = 
 test('a look at the machines wakes no session', async (t) => {
   const [ann, bob] = [await boot(t, 'ann', { listen: loopback }), await boot(t, 'bob')]
   await bob.join(await ann.invite())
-  const session = coreOf(ann).fabric.sessions().get(bob.id) ?? assert.fail()
+  const session = coreOf(ann).fabric.sessionsByPeer().get(bob.id) ?? assert.fail()
   await eventually(() => {
     Object(session).rest()
     return session.isResting
@@ -88,7 +89,7 @@ test('a direct peer has its round trip, version and roles, and the traffic of al
 
 test('only a page that shows a session pings it, and not at every look', async (t) => {
   const { machine } = await machinesScene(t, { peers: 12, away: 0, hasShares: false })
-  const sessions = [...coreOf(machine.agent).fabric.sessions().values()]
+  const sessions = [...coreOf(machine.agent).fabric.sessionsByPeer().values()]
   const pings = sessions.map((session) => t.mock.method(session, 'ping').mock)
   const count = () => pings.reduce((sum, one) => sum + one.callCount(), 0)
   const { view, page } = await machinesOf(machine.agent)
@@ -104,7 +105,7 @@ test('a tunnel names its relay at both ends, and a mesh pass its expiry', async 
   const behind = { mesh, nat: { punchHoles: false }, peers: [...hub.addresses] }
   const [ann, bob] = [await boot(t, 'ann', behind), await boot(t, 'bob', behind)]
   await eventually(() => ann.mesh?.topology.route(bob.id, bob.id) !== undefined)
-  await ann.ping(bob.id)
+  await ann.sessions.ping(bob.id)
   const [here, there] = [await machinesOf(ann), await machinesOf(bob)]
   assert.equal(await here.cell('bob', 'path'), 'Tunnel through hub')
   assert.equal(await there.cell('ann', 'path'), 'Tunnel through hub')

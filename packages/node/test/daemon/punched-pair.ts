@@ -18,6 +18,6 @@ await using hub = await createAgent({ name: 'hub', ...options, listen })
 const peers = [`${listen[0]}/p2p/${hub.id}`]
 await using ann = await createAgent({ name: 'ann', ...options, peers })
 await using bob = await createAgent({ name: 'bob', ...options, peers })
-await ann.ping(bob.name)
+await ann.sessions.ping(bob.name)
 await eventually(() => ann.peers().some(({ transport }) => transport === 'punched'))
 console.log((await (await readerOf(ann, 'machines'))?.rows())?.bob?.[3])

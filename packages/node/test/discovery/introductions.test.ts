@@ -20,7 +20,7 @@ async function swarmOf(t: { after(end: () => Promise<void>): void }, ...names: s
     const agent = await createAgent({ name, listen })
     t.after(() => agent.close())
     agent.handle('echo', ({ payload }) => payload)
-    await agent.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+    await agent.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
       roles: ['member'],
     })
     others.push(agent)
@@ -45,8 +45,8 @@ test(
   async (t) => {
     const [alice, bob, carol] = await swarmOf(t, 'bob', 'carol')
     assert.ok(bob && carol)
-    assert.equal(await bob.discovery.whenPeer('carol'), carol.id)
-    assert.equal(await carol.discovery.whenPeer('bob'), bob.id)
+    assert.equal(await bob.network.discovery.whenPeer('carol'), carol.id)
+    assert.equal(await carol.network.discovery.whenPeer('bob'), bob.id)
     await alice.close()
     const { payload } = await bob.request('carol', 'echo', new Uint8Array([1, 2, 3]))
     assert.deepEqual(payload, new Uint8Array([1, 2, 3]))
@@ -57,13 +57,13 @@ test('a token for one agent alone introduces nobody', bounded, async (t) => {
   const [alice, bob] = await swarmOf(t, 'bob')
   assert.ok(bob)
   await using guest = await createAgent({ name: 'guest', listen })
-  await guest.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await guest.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   // What comes after it has been introduced says that the guest has not.
   await using carol = await createAgent({ name: 'carol', listen })
-  await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+  await carol.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
     roles: ['member'],
   })
-  await bob.discovery.whenPeer('carol')
+  await bob.network.discovery.whenPeer('carol')
   assert.equal(bob.trust.get(guest.id), undefined)
   assert.deepEqual(
     guest.trust.list().map(({ agent }) => agent),
@@ -77,8 +77,8 @@ test(
   async (t) => {
     const [alice, bob, carol, dora] = await swarmOf(t, 'bob', 'carol', 'dora')
     assert.ok(bob && carol && dora)
-    await Promise.all([bob, dora].map((agent) => agent.discovery.whenPeer('carol')))
-    await bob.discovery.whenPeer('dora')
+    await Promise.all([bob, dora].map((agent) => agent.network.discovery.whenPeer('carol')))
+    await bob.network.discovery.whenPeer('dora')
     const forgotten = whenForgotten(bob, carol)
     await alice.trust.remove(carol.id)
     await forgotten
@@ -96,14 +96,14 @@ test('an agent that was removed here stays out, whoever introduces it', bounded,
   assert.ok(bob)
   await using carol = await createAgent({ name: 'carol', listen })
   await bob.trust.remove(carol.id)
-  await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+  await carol.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
     roles: ['member'],
   })
   await using dora = await createAgent({ name: 'dora', listen })
-  await dora.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+  await dora.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
     roles: ['member'],
   })
-  await bob.discovery.whenPeer('dora')
+  await bob.network.discovery.whenPeer('dora')
   assert.equal(bob.trust.get(carol.id), undefined)
 })
 
@@ -117,13 +117,13 @@ test('introduced agents are known after a restart, in the roles of who introduce
   t.after(() => rmSync(home, { recursive: true, force: true }))
   {
     await using carol = await createAgent({ name: 'carol', home, listen })
-    await carol.join(await alice.issueJoinToken({ isSwarm: true }), { roles: ['observer'] })
-    await carol.discovery.whenPeer('bob')
+    await carol.join(await alice.invite({ isSwarm: true }), { roles: ['observer'] })
+    await carol.network.discovery.whenPeer('bob')
     assert.deepEqual(carol.trust.get(bob.id)?.roles, ['observer'])
   }
   await alice.close()
   await using carol = await createAgent({ name: 'carol', home, listen })
-  assert.equal(await carol.discovery.whenPeer('bob'), bob.id)
+  assert.equal(await carol.network.discovery.whenPeer('bob'), bob.id)
 })
 
 test(
@@ -134,12 +134,12 @@ test(
     await using bob = await createAgent({ name: 'bob', listen })
     await using carol = await createAgent({ name: 'carol', listen })
     // For itself alone: bob agreed to meet nobody else.
-    await bob.join(await mallory.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await bob.join(await mallory.invite({ roles: ['member'] }), { roles: ['member'] })
     await mallory.trust.add({ ...entryOf(mallory, bob), swarm: 'member' })
-    await carol.join(await mallory.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+    await carol.join(await mallory.invite({ isSwarm: true, roles: ['member'] }), {
       roles: ['member'],
     })
-    for (let i = 0; i < 3; i += 1) await mallory.ping(bob.id)
+    for (let i = 0; i < 3; i += 1) await mallory.sessions.ping(bob.id)
     assert.equal(bob.trust.get(carol.id), undefined)
   },
 )
@@ -161,10 +161,10 @@ test(
     await using carol = await createAgent({ listen })
     {
       await using alice = await createAgent(host)
-      await bob.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+      await bob.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
         roles: ['member'],
       })
-      await carol.join(await alice.issueJoinToken({ isSwarm: true, roles: ['member'] }), {
+      await carol.join(await alice.invite({ isSwarm: true, roles: ['member'] }), {
         roles: ['member'],
       })
       await eventually(() => bob.trust.get(carol.id))

@@ -42,10 +42,10 @@ test('a member that names a service of our machine as its address does not make 
   })
   try {
     const { promise: met, resolve } = Promise.withResolvers<void>()
-    victim.watchPeers((event) => event.kind === 'connected' && resolve())
-    await mallory.join(await victim.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    victim.sessions.watch((event) => event.kind === 'connected' && resolve())
+    await mallory.join(await victim.invite({ roles: ['member'] }), { roles: ['member'] })
     await met
-    assert.deepEqual(victim.known(mallory.id)?.addresses, [])
+    assert.deepEqual(victim.sessions.known(mallory.id)?.addresses, [])
     await mallory.close({ drainMs: 0 })
     await assert.rejects(victim.connect(mallory.id), { code: 'FABRIC_PEER_UNKNOWN' })
     assert.equal(calls(), 0)
@@ -60,7 +60,7 @@ test('two agents on the loopback interface call each other back', async () => {
   const listen = ['/ip4/127.0.0.1/tcp/0']
   await using alice = await createAgent({ name: 'alice', listen })
   await using bob = await createAgent({ name: 'bob', listen })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await bob.disconnect(alice.id)
   assert.equal((await alice.connect(bob.id)).agent, bob.id)
 })

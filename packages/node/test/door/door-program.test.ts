@@ -218,8 +218,8 @@ test('a part may follow while one byte of credit is left, and not after that', s
 test('a publication waits until the debt of the one before is paid', slow, async (t) => {
   const { host, alice, send, next, open } = await doorScene(t)
   await open('subscribe', { credit: 1 }, { type: 'news' })
-  for (const value of [1, 2]) await alice.publish('news', value, { type: 'json' })
-  await alice.ping(host.id)
+  for (const value of [1, 2]) await alice.topics.publish('news', value, { type: 'json' })
+  await alice.sessions.ping(host.id)
   const { bytes, options } = await next('message')
   assert.equal(options, '{"type":"json"}')
   send({ op: op.credit, id: 3, number: bytes - 1 }, { op: op.call, id: 4, type: 'status' })

@@ -78,6 +78,6 @@ test("a feature cannot take one of the agent's control methods", async () => {
 test('a program that uses the type of a feature is asked to choose another name', async () => {
   await using agent = await createAgent()
   const refusal = /"score-call" belongs to the agent itself; choose another name/
-  assert.throws(() => agent.types.register(jsonType('score-call')), refusal)
+  assert.throws(() => agent.types.register(jsonType({ name: 'score-call' })), refusal)
   assert.throws(() => agent.handle('score-call', open), refusal)
 })

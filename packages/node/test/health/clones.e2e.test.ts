@@ -14,7 +14,7 @@ import {
 } from '@myelin/node'
 import { Releases } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
-import { coreOf } from '../../src/control/known-machines.ts'
+import { coreOf } from '../../src/core.ts'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 
@@ -42,13 +42,14 @@ async function openScene(t: TestContext) {
   const report = async () => {
     const used = () => fabric.sessionsWith(worker.id).filter(({ stats }) => stats.bytesReceived > 0)
     await eventually(() => used().length === 2)
-    await worker.ping(hub.id).catch(() => {})
+    await worker.sessions.ping(hub.id).catch(() => {})
     return await linesOf(hub)
   }
   return { hub, worker, start, report }
 }
 
-const call = async (from: NodeAgent, address: string | undefined) => from.ping(`${address}`)
+const call = async (from: NodeAgent, address: string | undefined) =>
+  from.sessions.ping(`${address}`)
 
 const linesOf = async (agent: NodeAgent) =>
   (await agent.health()).lines.filter(({ check }) => check === 'one-key')
@@ -64,7 +65,7 @@ test('a peer refuses the second running agent with a key, until the first has go
   await assert.rejects(clone.request(hub.id, 'json', 1), /another running agent has this key/)
   assert.equal((await worker.request(hub.id, 'json', 1)).payload, 'here')
   for (const one of [hub, clone])
-    assert.equal(coreOf(one).securityLog.counts['session-broken'], undefined)
+    assert.equal(coreOf(one).security.log.counts['session-broken'], undefined)
   await worker.close()
   await eventually(() => clone.request(hub.id, 'json', 1).catch(() => false))
 })

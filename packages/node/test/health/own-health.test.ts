@@ -57,7 +57,7 @@ test('a joined peer that is gone and the mail for it are reported after a while'
   const ann = await createAgent({ home, clock, logger })
   t.after(() => Promise.all([ann.close({ drainMs: 0 }), bob.close()]))
   await ann.join(await bob.invite({ roles: ['member'] }), { roles: ['member'] })
-  ann.keep(bob.id)
+  ann.sessions.keep(bob.id)
   await ann.send(bob.id, 'echo', new Uint8Array(1), { receipt: 'none', path: 'mix' })
   assert.equal((await lineOf(ann, 'outbox'))?.state, 'ok')
   assert.equal((await lineOf(ann, 'reach'))?.state, 'ok')

@@ -13,7 +13,7 @@ import { pathToFileURL } from 'node:url'
 import type { Logger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys, type TrustEntry } from '@myelin/identity'
-import { createAgent, createAgentForOneCall, PeerMemory } from '@myelin/node'
+import { coreOf, createAgent, createAgentForOneCall, PeerMemory } from '@myelin/node'
 import { type Home, openHome } from '../../src/home/home.ts'
 import { removalsMax } from '../../src/home/home-entries.ts'
 
@@ -241,17 +241,21 @@ test('a second agent in one home is refused, and a command works beside the firs
   await assert.rejects(createAgent({ home }), { code: 'NODE_DAEMON_RUNS', message: /attachAgent/ })
   const bob = agent()
   await other.trust.add(entry(bob))
-  one.refreshHome()
+  coreOf(one).homeWatch.refresh()
   assert.equal(one.trust.get(bob)?.agent, bob)
-  await other.memory.remember({ agent: bob, addresses: ['/memory/bob'] })
-  one.refreshHome()
-  assert.deepEqual(one.known(bob)?.addresses, ['/memory/bob'])
+  await coreOf(other).peerMemory.remember({ agent: bob, addresses: ['/memory/bob'] })
+  coreOf(one).homeWatch.refresh()
+  assert.deepEqual(one.sessions.known(bob)?.addresses, ['/memory/bob'])
   await one.trust.remove(bob)
-  other.refreshHome()
-  assert.equal(other.access.judge.isShut(bob), true, 'what one shuts out stays out of both')
+  coreOf(other).homeWatch.refresh()
+  assert.equal(
+    other.security.access.judge.isShut(bob),
+    true,
+    'what one shuts out stays out of both',
+  )
   await one.trust.add(entry(bob))
-  other.refreshHome()
-  assert.equal(other.access.judge.isShut(bob), false)
+  coreOf(other).homeWatch.refresh()
+  assert.equal(other.security.access.judge.isShut(bob), false)
   await Promise.all([one.close(), other.close()])
   await (await createAgent({ home })).close()
 })
@@ -261,7 +265,7 @@ test('an agent that has closed does not warn that its home cannot be read', asyn
   const logger: Logger = { log: (_level, event) => void events.push(event), child: () => logger }
   const one = await createAgent({ home: fresh(), logger })
   await one.close()
-  one.refreshHome()
+  coreOf(one).homeWatch.refresh()
   assert.equal(events.includes('home-not-read'), false)
 })
 

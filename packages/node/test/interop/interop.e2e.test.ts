@@ -65,11 +65,11 @@ for (const [pattern, suite, security] of combinations) {
   }, async () => {
     await using agent = await door()
     const seen: string[] = []
-    agent.watchPeers((event) => {
+    agent.sessions.watch((event) => {
       if (event.kind === 'connected') seen.push(event.peer.security)
       else if (event.kind === 'disconnected') seen.push(event.code)
     })
-    const { said, stderr } = await run(await agent.issueJoinToken(), pattern, suite)
+    const { said, stderr } = await run(await agent.invite(), pattern, suite)
     assert.deepEqual(said, everything, stderr)
     assert.deepEqual(seen, [security, 'SESSION_PROTOCOL'])
   })
@@ -77,7 +77,7 @@ for (const [pattern, suite, security] of combinations) {
 
 test('the Python implementation is refused with a used token, by number', { skip }, async () => {
   await using agent = await door()
-  const token = await agent.issueJoinToken()
+  const token = await agent.invite()
   await run(token, 1, 1)
   const { code, stderr } = await run(token, 1, 1)
   assert.equal(code, 1)

@@ -58,14 +58,17 @@ test('a peer in Python that speaks only the neural network protocol works with a
   const heard: unknown[] = []
   agent.handle('forward-data', async ({ payload, from }) => {
     heard.push(payload)
-    await agent.nnp.send(from, 'backward-data', { layer: 1, gradients: new Float32Array([0.25]) })
+    await agent.network.nnp.send(from, 'backward-data', {
+      layer: 1,
+      gradients: new Float32Array([0.25]),
+    })
   })
   agent.handle('weight-sync', () => assert.fail('its certificate does not allow that'))
   const python = await issue(pythonNetwork, 0x03)
   const [credentials, authority] = [join(folder, 'own.pem'), join(folder, 'authority.pem')]
   writeFileSync(credentials, python.key + python.chain, { mode: 0o600 })
   writeFileSync(authority, swarm.anchors)
-  const port = agent.nnp.addresses[0]?.split('/')[4] ?? ''
+  const port = agent.network.nnp.addresses[0]?.split('/')[4] ?? ''
   const { stdout } = await promisify(execFile)('python3', [
     peer,
     port,
@@ -87,12 +90,12 @@ test('a peer in Python that speaks only the neural network protocol works with a
     ],
   )
   assert.deepEqual(heard, [{ layer: 0, values: new Float32Array([0.5, -1]) }])
-  assert.equal(agent.securityLog.counts['capabilities-insufficient'], 1)
+  assert.equal(agent.security.log.counts['capabilities-insufficient'], 1)
 })
 
 test('an agent without a certificate has no such door, and says what is missing', async () => {
   await using agent = await createAgent({ name: 'alice' })
-  assert.throws(() => agent.nnp, { code: 'NODE_CERTIFICATE', message: /anchorsFile/ })
+  assert.throws(() => agent.network.nnp, { code: 'NODE_CERTIFICATE', message: /anchorsFile/ })
   const nnp = { listen: ['/ip4/127.0.0.1/tcp/0/tls'] }
   await assert.rejects(createAgent({ name: 'bob', nnp }), { code: 'NODE_CERTIFICATE' })
 })

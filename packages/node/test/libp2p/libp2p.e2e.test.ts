@@ -39,7 +39,7 @@ test('an agent is reached through a relay, and its session goes over to a direct
     sent += 1
   }
   for (let i = 0; i < 100; i += 1) await say()
-  await alice.libp2p?.dial(nodeAddress(bob))
+  await alice.network.libp2p?.dial(nodeAddress(bob))
   await eventually(
     async () => {
       await say()
@@ -65,7 +65,7 @@ test('a session over libp2p goes over to one of our own transports where the pee
   await eventually(() => alice.peers()[0]?.transport === 'tcp', {
     what: 'a session over TCP alone',
   })
-  await alice.ping(bob.id)
+  await alice.sessions.ping(bob.id)
 })
 
 test('members of a mesh find each other in the DHT, and talk over libp2p', async () => {
@@ -91,7 +91,7 @@ test('members of a mesh find each other in the DHT, and talk over libp2p', async
   assert.deepEqual(middle.peers(), [])
 })
 
-function nodeAddress({ libp2p }: NodeAgent): string {
+function nodeAddress({ network: { libp2p } }: NodeAgent): string {
   const [address] = libp2p?.addresses ?? []
   assert.ok(address !== undefined)
   return address

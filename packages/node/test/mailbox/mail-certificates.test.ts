@@ -31,7 +31,9 @@ function viaBroker(
     watch: () => nothing,
   }
   const parts = { ...sealing, random: systemRandom, keepers }
-  from.mailbox.addPath(sealedPath({ ...parts, name: 'relay', recordOf: () => to.record() }))
+  from.mail.box.addPath(
+    sealedPath({ ...parts, name: 'relay', recordOf: () => to.security.record() }),
+  )
   return kept
 }
 
@@ -47,11 +49,11 @@ test('mail waits for the certificate of its sender, also where the recipient has
   alice.send(bob.id, 'data', utf8Encode('answer'), { receipt: 'stored' }).catch(() => {})
   const sealed = await kept
 
-  assert.equal(await bob.relay?.take(sealed), 'mail_stranger')
-  const shown = alice.certificates.credentials as Credentials
-  assert.ok(bob.access.judge.learnCredentials(alice.id, shown))
-  assert.equal(await bob.relay?.take(sealed), undefined)
-  const mail = await bob.inbox().next()
+  assert.equal(await bob.network.relay?.take(sealed), 'mail_stranger')
+  const shown = alice.security.certificates.credentials as Credentials
+  assert.ok(bob.security.access.judge.learnCredentials(alice.id, shown))
+  assert.equal(await bob.network.relay?.take(sealed), undefined)
+  const mail = await bob.mail.inbox().next()
   assert.equal(utf8Decode(mail?.payload as Uint8Array), 'answer')
 })
 
@@ -61,13 +63,16 @@ test('mail with the longest life is accepted although the clock of its sender ha
   const { agent: alice, keys } = await swarm.agent('alice', { certificates })
   const { agent: bob } = await swarm.agent('bob', { certificates })
   assert.ok(
-    bob.access.judge.learnCredentials(alice.id, alice.certificates.credentials as Credentials),
+    bob.security.access.judge.learnCredentials(
+      alice.id,
+      alice.security.certificates.credentials as Credentials,
+    ),
   )
   const clock = { ...systemClock, wallMs: () => Date.now() - hourMs }
   const kept = viaBroker(alice, bob, { signer: keys, clock })
   const options = { receipt: 'stored', ttlMs: mailTtlMsMax } as const
   alice.send(bob.id, 'data', utf8Encode('hello'), options).catch(() => {})
-  assert.equal(await bob.relay?.take(await kept), undefined)
+  assert.equal(await bob.network.relay?.take(await kept), undefined)
 })
 
 test('mail that comes while the certificate of its sender seems to have ended comes again', async () => {
@@ -78,7 +83,7 @@ test('mail that comes while the certificate of its sender seems to have ended co
   await refused(bob)
   off.ms = 0
   await sent
-  const mail = await bob.inbox().next()
+  const mail = await bob.mail.inbox().next()
   assert.equal(utf8Decode(mail?.payload as Uint8Array), 'hello')
 })
 
@@ -101,14 +106,17 @@ test('a recipient whose clock is wrong leaves mail with the broker', async () =>
   const options = { certificates, lifetimeMs: hourMs }
   const { agent: alice, keys } = await swarm.agent('alice', options)
   const { agent: bob } = await swarm.agent('bob', { ...options, clock })
-  bob.access.judge.learnCredentials(alice.id, alice.certificates.credentials as Credentials)
+  bob.security.access.judge.learnCredentials(
+    alice.id,
+    alice.security.certificates.credentials as Credentials,
+  )
   const kept = viaBroker(alice, bob, { signer: keys, clock: systemClock })
   alice.send(bob.id, 'data', utf8Encode('hello'), { receipt: 'stored' }).catch(() => {})
   const sealed = await kept
   for (offMs of [2 * hourMs, -2 * hourMs])
-    assert.equal(await bob.relay?.take(sealed), 'mail_no_room')
+    assert.equal(await bob.network.relay?.take(sealed), 'mail_no_room')
   offMs = 0
-  assert.equal(await bob.relay?.take(sealed), undefined)
+  assert.equal(await bob.network.relay?.take(sealed), undefined)
 })
 
 test('mail that a broker deletes after a refusal for a certificate arrives when that is good', {
@@ -120,44 +128,47 @@ test('mail that a broker deletes after a refusal for a certificate arrives when 
   const clock = { ...systemClock, wallMs: () => Date.now() + offMs }
   const { agent: alice, keys } = await swarm.agent('alice', { certificates, lifetimeMs: hourMs })
   const { agent: bob } = await swarm.agent('bob', { certificates, clock, lifetimeMs: 9 * hourMs })
-  bob.access.judge.learnCredentials(alice.id, alice.certificates.credentials as Credentials)
+  bob.security.access.judge.learnCredentials(
+    alice.id,
+    alice.security.certificates.credentials as Credentials,
+  )
   const kept = viaBroker(alice, bob, { signer: keys, clock: systemClock })
   alice.send(bob.id, 'data', utf8Encode('hello'), { receipt: 'stored' }).catch(() => {})
   const sealed = await kept
   offMs = 2 * hourMs
-  assert.equal(await bob.relay?.take(sealed), 'mail_stranger')
-  assert.equal(bob.mailbox.stats.accepted, 0)
+  assert.equal(await bob.network.relay?.take(sealed), 'mail_stranger')
+  assert.equal(bob.mail.box.stats.accepted, 0)
   offMs = 0
-  await eventually(() => bob.mailbox.stats.accepted === 1)
+  await eventually(() => bob.mail.box.stats.accepted === 1)
 })
 
 test('a refusal by a wrong clock ends when the clock is set back', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = 2 * hourMs
-  assert.equal(bob.access.judge.of(alice.id).isAdmitted, false)
+  assert.equal(bob.security.access.judge.of(alice.id).isAdmitted, false)
   off.ms = 0
-  assert.equal(bob.access.judge.of(alice.id).isAdmitted, true)
+  assert.equal(bob.security.access.judge.of(alice.id).isAdmitted, true)
 })
 
 test('a certificate that is not valid yet is not taken for a missing one', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = -2 * hourMs
   const refused = { isAdmitted: false, step: 'certificate', reason: 'certificate_not_yet_valid' }
-  assert.deepEqual(bob.access.judge.of(alice.id), refused)
+  assert.deepEqual(bob.security.access.judge.of(alice.id), refused)
 })
 
 test('a required certificate is not forgotten when its agent is trusted under a fast clock', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = 2 * hourMs
   await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   const lapsed = { isAdmitted: false, step: 'certificate', reason: 'certificate_expired' }
-  assert.deepEqual(bob.access.judge.of(alice.id), lapsed)
+  assert.deepEqual(bob.security.access.judge.of(alice.id), lapsed)
 })
 
 test('notes that have arrived outlast a lapse of the certificate of their author, in order', {
@@ -171,7 +182,7 @@ test('notes that have arrived outlast a lapse of the certificate of their author
   const joined = await bob.groups.join('team')
   await invited
   // The clock jumps between the arrival of the mail and its handler.
-  const { judge } = bob.access
+  const { judge } = bob.security.access
   const [of, gateOf] = [judge.of.bind(judge), judge.gateOf.bind(judge)]
   let isLapsed = true
   const lapsing =
@@ -184,7 +195,7 @@ test('notes that have arrived outlast a lapse of the certificate of their author
     }
   Object.assign(judge, { of: lapsing(of), gateOf: lapsing(gateOf) })
   await group.send('data', utf8Encode('all quiet'))
-  await eventually(() => bob.securityLog.recent().some(({ kind }) => kind === 'author-refused'))
+  await eventually(() => bob.security.log.recent().some(({ kind }) => kind === 'author-refused'))
   isLapsed = false
   await group.send('data', utf8Encode('still quiet'))
   const heard: (string | undefined)[] = []
@@ -210,7 +221,7 @@ test('a machine gets no new letter while its certificate has lapsed', {
   await write()
 })
 
-async function refused({ securityLog }: NodeAgent): Promise<void> {
+async function refused({ security: { log: securityLog } }: NodeAgent): Promise<void> {
   const isRefused = () => securityLog.recent().some(({ kind }) => kind === 'certificate-expired')
   await eventually(() => isRefused())
 }

@@ -48,7 +48,7 @@ async function scene(file: string) {
   const door = `/memory/mail-crash-${doors}`
   const alice = await createAgent({ name: 'alice', listen: [door], mailbox: { file }, logger })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob, events }
 }
 
@@ -84,16 +84,16 @@ test('on a full disk mail is acknowledged no more, and again when there is room;
     assert.ok(stored > 10, `${stored} were stored`)
     assert.match(first.events.join('\n'), /mailbox-failed .*cannot use the mailbox.*full/)
     // Other messages go on.
-    assert.ok((await first.bob.ping(first.alice.id)) > 0)
+    assert.ok((await first.bob.sessions.ping(first.alice.id)) > 0)
     execFileSync('mount', ['-o', 'remount,size=32m', disk])
     const late = await first.bob.send(first.alice.id, 'data', kib, { receipt: 'stored' })
     assert.equal(late.level, 'stored')
-    const { unread } = first.alice.mailbox.stats
+    const { unread } = first.alice.mail.box.stats
     // What bob gave up waiting for has come too, where it had left.
     assert.ok(unread.messages > stored)
     await Promise.all([first.alice.close(), first.bob.close()])
     const second = await scene(file)
-    assert.equal(second.alice.mailbox.stats.unread.messages, unread.messages)
+    assert.equal(second.alice.mail.box.stats.unread.messages, unread.messages)
     const receipt = await second.bob.send(second.alice.id, 'data', kib, { receipt: 'stored' })
     assert.equal(receipt.level, 'stored')
     await Promise.all([second.alice.close(), second.bob.close()])
@@ -112,7 +112,7 @@ test('a mailbox file that is was deleted is made anew, and mail goes on', async 
   assert.match(events.join('\n'), /mailbox-failed .*was deleted[\s\S]*mailbox-recovered/)
   await Promise.all([alice.close(), bob.close()])
   const again = await scene(file)
-  assert.equal(again.alice.mailbox.stats.unread.messages, 1)
+  assert.equal(again.alice.mail.box.stats.unread.messages, 1)
   await Promise.all([again.alice.close(), again.bob.close()])
 })
 

@@ -87,7 +87,7 @@ test('an agent starts with damaged rows in its mailbox and its relay, and names 
   const logger = { log: (_: string, event: string) => void events.push(event), child: () => logger }
   await using alice = await createAgent({ ...options, listen: ['/memory/mail-rows'], logger })
   await using bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   await bob.send(alice.id, 'data', Uint8Array.of(1), { receipt: 'stored' })
   await eventually(() => events.filter((event) => event === 'mail-set-aside').length === 7)
   assert.ok(!events.includes('mailbox-failed'))

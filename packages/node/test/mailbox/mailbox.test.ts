@@ -13,7 +13,7 @@ async function couple(): Promise<{ alice: NodeAgent; bob: NodeAgent }> {
   doors += 1
   const alice = await createAgent({ name: 'alice', listen: [`/memory/mailbox-${doors}`] })
   const bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   return { alice, bob }
 }
 
@@ -32,7 +32,7 @@ test('mail is answered with a receipt that its recipient has signed, before anyb
   })
   const got = await new Promise((resolve) => alice.handle('data', resolve))
   assert.deepEqual((got as { payload: unknown }).payload, bytes('hello'))
-  assert.equal(bob.mailbox.explain(alice.id).path, 'direct')
+  assert.equal(bob.mail.box.explain(alice.id).path, 'direct')
 })
 
 test('a thousand mails sent at once are all stored and handled in order', async () => {
@@ -59,7 +59,7 @@ async function homes() {
     createAgent({ name, home: join(folder, name), ...options })
   const alice = await open('alice', { listen: [door] })
   const bob = await open('bob')
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   return {
     alice,
     bob,
@@ -102,21 +102,21 @@ test('an inbox is read at its reader’s pace: what is not acknowledged comes ag
   const text = (mail: { payload: unknown } | undefined) =>
     new TextDecoder().decode(mail?.payload as Uint8Array)
   {
-    using reader = alice.inbox()
+    using reader = alice.mail.inbox()
     const first = await reader.next()
     assert.equal(text(first), 'critical')
     await first?.ack()
     assert.equal(text(await reader.next()), 'normal')
   }
-  using reader = alice.inbox()
+  using reader = alice.mail.inbox()
   const seen: string[] = []
   for await (const mail of reader) {
     seen.push(text(mail))
     if (seen.length === 2) break
   }
   assert.deepEqual(seen, ['normal', 'low'])
-  assert.deepEqual(alice.mailbox.stats.unread, { messages: 1, bytes: 3 })
-  assert.equal(await alice.inbox().next({ timeoutMs: 0 }).then(text), 'low')
+  assert.deepEqual(alice.mail.box.stats.unread, { messages: 1, bytes: 3 })
+  assert.equal(await alice.mail.inbox().next({ timeoutMs: 0 }).then(text), 'low')
 })
 
 test('mail of a type that the agent does not know reaches its reader as bytes', async () => {
@@ -125,7 +125,7 @@ test('mail of a type that the agent does not know reaches its reader as bytes', 
   await using _bob = bob
   registerBytes(bob, 'news-from-bob')
   const read = bob.send(alice.id, 'news-from-bob', bytes('all is well'), { receipt: 'read' })
-  const mail = await alice.inbox().next()
+  const mail = await alice.mail.inbox().next()
   assert.deepEqual([mail?.type, mail?.payload], ['news-from-bob', bytes('all is well')])
   await mail?.ack()
   assert.equal((await read).level, 'read')

@@ -43,7 +43,7 @@ test('by way of a relay, mail of every size around the limit arrives or comes ba
 test('an answer that is too large for the one who asked is refused with the reason', async () => {
   await using alice = await createAgent({ listen: ['/memory/takes-less-answers'] })
   await using bob = await createAgent({ limits })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   alice.handle<Uint8Array>('echo', ({ payload }) => size(1000 * payload.length))
   await assert.rejects(bob.request(alice.id, 'echo', size(200)), {
     code: 'FABRIC_HANDLER_REFUSED',
@@ -59,10 +59,10 @@ test('as a bundle, as a message of a group and of a topic', async () => {
   await using bob = await createAgent({ dtn, limits })
   await using carol = await createAgent({ dtn })
   for (const agent of [bob, carol])
-    await agent.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await agent.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
 
   // Bundles are cut into what the neighbour takes.
-  const [from, to] = [alice, bob].map(({ bundles }) => bundles?.node ?? assert.fail())
+  const [from, to] = [alice, bob].map(({ network: { bundles } }) => bundles?.node ?? assert.fail())
   const destination = `${to?.node as 'dtn://b/'}box` as const
   for (const bytes of [300_000, 3])
     await from?.send({ destination, payload: size(bytes), lifetimeMs: 60_000 })
@@ -76,31 +76,31 @@ test('as a bundle, as a message of a group and of a topic', async () => {
 
   const heard: string[] = []
   const name = (agent: NodeAgent) => (agent === bob ? 'bob' : 'carol')
-  const team = await alice.group.create('team')
+  const team = await alice.groups.create('team')
   for (const agent of [bob, carol]) {
     await team.invite(agent.id)
-    await eventually(async () => (await agent.group.invitations()).length > 0)
-    const group = await agent.group.join('team')
+    await eventually(async () => (await agent.groups.invitations()).length > 0)
+    const group = await agent.groups.join('team')
     const read = async () => {
       for await (const { payload } of group.messages())
         heard.push(`${name(agent)} ${payload.length}`)
     }
     void read()
-    agent.subscribe<Uint8Array>('news', ({ payload }) => {
+    agent.topics.subscribe<Uint8Array>('news', ({ payload }) => {
       heard.push(`${name(agent)} ${payload.length}`)
     })
   }
   for (const bytes of [100_000, 5]) await team.send('note', size(bytes))
   await eventually(() => heard.length === 3)
   assert.deepEqual(heard.splice(0).toSorted(), ['bob 5', 'carol 100000', 'carol 5'])
-  const [letter] = alice.mailbox.deadLetters()
+  const [letter] = alice.mail.box.deadLetters()
   assert.equal(letter?.peer, bob.id)
   assert.match(letter.reason, /accepts at most 65536/)
 
-  const { delivered, failed } = await alice.publish('news', size(100_001))
+  const { delivered, failed } = await alice.topics.publish('news', size(100_001))
   assert.deepEqual([delivered, failed.map(({ agent }) => agent)], [1, [bob.id]])
   assert.match(failed[0]?.reason ?? '', /65536/)
-  await alice.publish('news', size(6))
+  await alice.topics.publish('news', size(6))
   await eventually(() => heard.length === 3)
   assert.deepEqual(heard.toSorted(), ['bob 6', 'carol 100001', 'carol 6'])
 })

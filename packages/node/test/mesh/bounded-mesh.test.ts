@@ -212,7 +212,7 @@ test('a revocation that one member has reaches all, also one that joins later', 
   const thief = await swarm.agent('thief', { mesh, discovery })
   await pause(1000)
   await thief.agent.connect('m3')
-  await swarm.revoke(thief, members[1]?.agent.certificates.verifier as never)
+  await swarm.revoke(thief, members[1]?.agent.security.certificates.verifier as never)
   await pause(1000)
   members.push(await swarm.agent('late', { mesh, discovery }))
   await pause(1000)

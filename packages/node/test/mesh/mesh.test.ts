@@ -40,7 +40,7 @@ test('a member is found by its name where one alone has it, and can be waited fo
   const agents = await meshOf(simulation, ['ann', 'ben', 'cem'])
   const [ann, ben] = agents as [NodeAgent, NodeAgent]
   const complete = <Value>(work: Promise<Value>) => simulation.complete(work, patienceMs, 'it')
-  const reviewer = ann.discovery.whenPeer('reviewer')
+  const reviewer = ann.network.discovery.whenPeer('reviewer')
   const late = await bootMember(simulation, 'reviewer')
   late.handle('echo', ({ payload }) => payload)
   const entry = { roles: ['member'], source: 'manual', addedMs: 0 } as const
@@ -50,11 +50,11 @@ test('a member is found by its name where one alone has it, and can be waited fo
   }
   late.mesh?.join(ben.addresses)
   assert.equal(await complete(reviewer), late.id)
-  assert.equal(await complete(ann.discovery.whenPeer(late.id)), late.id)
+  assert.equal(await complete(ann.network.discovery.whenPeer(late.id)), late.id)
   const answer = await complete(ann.request('reviewer', 'echo', new Uint8Array([7])))
   assert.equal(answer.from, late.id)
   const stop = new AbortController()
-  const nobody = ann.discovery.whenPeer('nobody', { signal: stop.signal })
+  const nobody = ann.network.discovery.whenPeer('nobody', { signal: stop.signal })
   stop.abort(new Error('enough'))
   await assert.rejects(nobody, /enough/)
   for (const agent of [...agents, late]) void agent.close()
@@ -72,9 +72,9 @@ test('a name means a member that we have no session with, unless another claims 
   const members = ids.map((id, i) => ({ agent: id, name: names[i], state: 'alive' }))
   const mesh = { members: () => members, [Symbol.asyncDispose]: async () => {} }
   Object.assign(agent, { mesh })
-  assert.equal(agent.resolve('reviewer'), ids[0])
-  assert.throws(() => agent.resolve('writer'), /several peers have this name/)
-  assert.equal(agent.resolve(ids[1] ?? ''), ids[1])
+  assert.equal(agent.sessions.resolve('reviewer'), ids[0])
+  assert.throws(() => agent.sessions.resolve('writer'), /several peers have this name/)
+  assert.equal(agent.sessions.resolve(ids[1] ?? ''), ids[1])
   const [, , given] = members
   Object.assign(given ?? {}, { name: 'bob' })
   await agent.trust.add({
@@ -84,7 +84,7 @@ test('a name means a member that we have no session with, unless another claims 
     source: 'manual',
     addedMs: 0,
   })
-  assert.equal(agent.resolve('bob'), ids[0])
+  assert.equal(agent.sessions.resolve('bob'), ids[0])
 })
 
 test('one that crashes is noticed, and is a member again when it is back at another address', async () => {
@@ -123,13 +123,13 @@ test('an agent without a mesh does not mind one that has', async () => {
   )
   assert.equal(plain.mesh, undefined)
   const joined = ann
-    .issueJoinToken({ roles: ['member'] })
+    .invite({ roles: ['member'] })
     .then((token) => plain.join(token, { roles: ['member'] }))
   await simulation.complete(joined, patienceMs, 'the join')
   await simulation.advance(60_000)
   assert.deepEqual(ann.mesh?.members(), [])
   assert.equal(ann.peers().length, 1)
-  assert.equal(plain.securityLog.counts['type-unknown'], 1)
+  assert.equal(plain.security.log.counts['type-unknown'], 1)
 })
 
 test('a member that we do not trust is known by way of others, and so is its record', async () => {
@@ -137,17 +137,17 @@ test('a member that we do not trust is known by way of others, and so is its rec
   const [ann, ben] = (await meshOf(simulation, ['ann', 'ben'])) as [NodeAgent, NodeAgent]
   const dia = await bootMember(simulation, 'dia')
   const joined = ann
-    .issueJoinToken({ roles: ['member'] })
+    .invite({ roles: ['member'] })
     .then((token) => dia.join(token, { roles: ['member'] }))
   await simulation.complete(joined, patienceMs, 'the join')
   assert.ok(await simulation.until(() => knows(ben, 2) && knows(dia, 2), 10_000))
-  assert.equal(ben.known(dia.id)?.record, undefined)
+  assert.equal(ben.sessions.known(dia.id)?.record, undefined)
   const record = ben.mesh?.record(dia.id) ?? assert.fail()
   const { encoded } = (await simulation.complete(record, patienceMs, 'the record')) ?? assert.fail()
-  assert.deepEqual(encoded, dia.record().encoded)
+  assert.deepEqual(encoded, dia.security.record().encoded)
   await simulation.advance(60_000)
   assert.deepEqual(statesOf(ben), { ann: 'alive', dia: 'alive' })
-  assert.equal(dia.securityLog.counts['peer-not-trusted'], undefined)
+  assert.equal(dia.security.log.counts['peer-not-trusted'], undefined)
 })
 
 test('a member gone bad is refused by name, then not heard, and the others stay together', async () => {
@@ -161,7 +161,7 @@ test('a member gone bad is refused by name, then not heard, and the others stay 
   await simulation.complete(Promise.all(attack), patienceMs, 'the attack')
   await simulation.advance(5_000)
   const { 'membership-invalid': claims = 0, 'gossip-invalid': messages = 0 } =
-    ann.securityLog.counts
+    ann.security.log.counts
   assert.ok(claims >= 11 && claims < 20, `${claims} faults of membership`)
   assert.ok(messages >= 3 && messages < 20, `${messages} faults of gossip`)
   const told = ben.mesh?.broadcast('data', new Uint8Array(1)) ?? assert.fail()
@@ -183,9 +183,9 @@ test('whom our rules keep from the mesh is not told of it, and nobody takes us f
   const relay = { agent: ben.id, roles: ['relay'], source: 'manual', addedMs: 0 } as const
   await simulation.complete(ann.trust.add(relay), patienceMs, 'the change')
   await simulation.advance(300_000)
-  const refusals = ann.securityLog.counts
+  const refusals = ann.security.log.counts
   assert.ok((refusals['send-forbidden'] ?? 0) < 10)
   assert.ok((refusals['message-forbidden'] ?? 0) < 50, `${refusals['message-forbidden']} refusals`)
-  assert.equal(ann.access.guard.restraints.get(ben.id), undefined)
+  assert.equal(ann.security.access.guard.restraints.get(ben.id), undefined)
   assert.deepEqual(statesOf(ben), { ann: 'alive', cem: 'alive' })
 })

@@ -28,7 +28,7 @@ test('a trusted and a connected peer can be called after the address book has fi
   await ann.connect(friend.addresses[0] as string)
   await ann.disconnect(friend.id)
   for (let i = 0; i < knownPeersMax; i += 1)
-    ann.learn({ agent: stranger(), addresses: ['/memory/x'] })
+    ann.sessions.learn({ agent: stranger(), addresses: ['/memory/x'] })
   await ann.disconnect(hub.id)
   for (const { id } of [hub, friend]) assert.equal((await ann.connect(id)).agent, id)
 })

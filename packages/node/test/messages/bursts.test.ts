@@ -99,7 +99,7 @@ test('a subscriber that reads nothing makes a loop wait, and loses nothing', asy
       await center.topics.publish('news', bytes.fill(published))
   }
   const looping = loop()
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   assert.ok(published < 4_000, `${published} were accepted`)
   for (const i of upTo(6_000)) assert.equal((await reader.next()).value.payload[1_999], i % 256)
   await looping
@@ -112,7 +112,7 @@ test('a handler that throws or waits in the middle of a run loses no other messa
     return i % 20 === 15 ? Promise.reject(new Error('planned')) : i
   })
   await center.sendMany(first.id, 'json', upTo(100))
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   assert.deepEqual(heard, upTo(100))
 })
 
@@ -129,9 +129,9 @@ test('a handler that ends itself or its subscription in the middle of a run gets
   )
   await subscription.ready
   await center.sendMany(first.id, 'json', upTo(100))
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   await Promise.all(upTo(100).map((i) => publish(i)))
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   assert.deepEqual(heard, [...upTo(30), ...upTo(30)])
 })
 
@@ -146,7 +146,7 @@ test('a payload that its type refuses is left out of a run', async (t) => {
   const heard: unknown[] = []
   first.handle('count', ({ payload }) => void heard.push(payload))
   await center.sendMany(first.id, 'count', upTo(20))
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   assert.deepEqual(heard, upTo(20).toSpliced(5, 1))
 })
 
@@ -154,7 +154,7 @@ test('a run is slowed down where its rate is used up, and keeps its order', asyn
   const { center, first } = await hub(t, { rates: { messagesPerSecond: 1_000, burst: 50 } })
   const heard = await listen(first)
   await center.sendMany(first.id, 'json', upTo(150))
-  await center.ping(first.id)
+  await center.sessions.ping(first.id)
   await center.sendMany(first.id, 'json', upTo(200).slice(150))
   await eventually(() => heard.length === 200)
   assert.deepEqual(heard, upTo(200))

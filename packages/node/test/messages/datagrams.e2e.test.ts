@@ -115,12 +115,12 @@ test('messages go both ways, share datagrams, and the wire never shows what they
   const aliceSees: Seen[] = []
   const { alice, bob, to } = await pair(t, { aliceSees })
   const accepted = Promise.withResolvers<DatagramChannel<Uint8Array>>()
-  bob.handleDatagrams('data', (channel) => accepted.resolve(channel))
-  const channel = await soon(alice.datagrams(to), 'the channel')
+  bob.udp.handle('data', (channel) => accepted.resolve(channel))
+  const channel = await soon(alice.udp.open(to), 'the channel')
   const theirs = await soon(accepted.promise, 'the other end')
   await soon(theirs.ready, 'the path back')
-  assert.equal(channel.remoteAddress, bob.datagramAddresses[0])
-  assert.equal(theirs.remoteAddress, alice.datagramAddresses[0])
+  assert.equal(channel.remoteAddress, bob.udp.addresses[0])
+  assert.equal(theirs.remoteAddress, alice.udp.addresses[0])
 
   const before = channel.stats.datagramsSent
   const texts = Array.from({ length: 10 }, (_, i) => `${marker} ${i}`)
@@ -148,13 +148,13 @@ test('who is not in a session is not heard and gets no answer, whatever it sends
   const bobSees: Seen[] = []
   const { alice, bob, to } = await pair(t, { bobSees })
   const accepted = Promise.withResolvers<DatagramChannel<Uint8Array>>()
-  bob.handleDatagrams('data', (channel) => accepted.resolve(channel))
-  const channel = await soon(alice.datagrams(to), 'the channel')
+  bob.udp.handle('data', (channel) => accepted.resolve(channel))
+  const channel = await soon(alice.udp.open(to), 'the channel')
   const theirs = await soon(accepted.promise, 'the other end')
   channel.send(bytesOf('honest'))
   assert.deepEqual(await take(theirs, 1), ['honest'])
 
-  const endpoint = udpEndpoint(bob.datagramAddresses[0] ?? '')
+  const endpoint = udpEndpoint(bob.udp.addresses[0] ?? '')
   assert.ok(endpoint.ok)
   const { host, port } = endpoint.value
   const genuine = bobSees.findLast(({ direction }) => direction === 'in')?.bytes ?? assert.fail()
@@ -181,7 +181,7 @@ test('who is not in a session is not heard and gets no answer, whatever it sends
   )
   assert.equal(answers, 0)
   assert.equal(theirs.stats.messagesReceived, 1)
-  assert.equal(theirs.remoteAddress, alice.datagramAddresses[0])
+  assert.equal(theirs.remoteAddress, alice.udp.addresses[0])
 })
 
 /** A host with two addresses, of which it uses one at a time. */
@@ -234,8 +234,8 @@ test('an agent that gets another address is followed there once it has answered 
   })
   await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
   const accepted = Promise.withResolvers<DatagramChannel<Uint8Array>>()
-  bob.handleDatagrams('data', (channel) => accepted.resolve(channel))
-  const channel = await soon(alice.datagrams(bob.addresses[0] ?? ''), 'the channel')
+  bob.udp.handle('data', (channel) => accepted.resolve(channel))
+  const channel = await soon(alice.udp.open(bob.addresses[0] ?? ''), 'the channel')
   const theirs = await soon(accepted.promise, 'the other end')
   await soon(theirs.ready, 'the path back')
   const home = theirs.remoteAddress
@@ -260,7 +260,7 @@ test('after a restart nothing that was recorded opens, and nothing on the wire c
   const bob = await agent(t, { datagramTransport: recorded(seen) })
   const store = memoryStore()
   const accepted: DatagramChannel<Uint8Array>[] = []
-  bob.handleDatagrams('data', (channel) => void accepted.push(channel))
+  bob.udp.handle('data', (channel) => void accepted.push(channel))
   let id: string | undefined
   for (let run = 0; run < 2; run += 1) {
     const alice = await createAgent({
@@ -272,12 +272,12 @@ test('after a restart nothing that was recorded opens, and nothing on the wire c
     id = alice.id
     await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
     const recordedBefore = seen.filter(({ direction }) => direction === 'in')
-    const channel = await soon(alice.datagrams(bob.addresses[0] ?? ''), 'the channel')
+    const channel = await soon(alice.udp.open(bob.addresses[0] ?? ''), 'the channel')
     assert.ok(channel.send(bytesOf('the same words')))
     const theirs = accepted[run] ?? assert.fail()
     assert.deepEqual(await take(theirs, 1), ['the same words'])
     const attacker = await plainSocket(t)
-    const endpoint = udpEndpoint(bob.datagramAddresses[0] ?? '')
+    const endpoint = udpEndpoint(bob.udp.addresses[0] ?? '')
     assert.ok(endpoint.ok)
     const count = seen.length
     for (const { bytes } of recordedBefore)
@@ -306,11 +306,11 @@ for (const [what, address] of [
     const alice = await agent(t, { listen })
     const bob = await agent(t, { listen, trust: [{ agent: alice.id }] })
     await alice.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
-    bob.handleDatagrams('echo', (channel) => {
+    bob.udp.handle('echo', (channel) => {
       channel.handle(({ payload }) => void channel.send(payload))
     })
     const channel = await soon(
-      alice.datagrams(bob.addresses[0] ?? '', { type: 'echo' }),
+      alice.udp.open(bob.addresses[0] ?? '', { type: 'echo' }),
       'the channel',
     )
     const [echo] = await Promise.all([
@@ -325,18 +325,18 @@ test('without the right, a handler or a UDP address there is no channel, and the
   const { alice, bob, to } = await pair(t)
   const code = (expected: string) => (error: unknown) =>
     error instanceof FabricError && error.code === expected
-  await assert.rejects(alice.datagrams(to), code('FABRIC_NO_HANDLER'))
-  await assert.rejects(alice.datagrams(to, { type: 'no-such-type' }), code('FABRIC_TYPE_UNKNOWN'))
+  await assert.rejects(alice.udp.open(to), code('FABRIC_NO_HANDLER'))
+  await assert.rejects(alice.udp.open(to, { type: 'no-such-type' }), code('FABRIC_TYPE_UNKNOWN'))
   const dry = await agent(t, { listen: ['/ip4/127.0.0.1/tcp/0'] })
   await bob.trust.add({ agent: dry.id, roles: ['observer'], source: 'manual', addedMs: 0 })
   await dry.trust.add({ agent: bob.id, roles: ['member'], source: 'manual', addedMs: 0 })
-  await assert.rejects(dry.datagrams(to), code('FABRIC_NO_DATAGRAMS'))
+  await assert.rejects(dry.udp.open(to), code('FABRIC_NO_DATAGRAMS'))
   const observer = await agent(t, { trust: [{ agent: bob.id }] })
   await bob.trust.add({ agent: observer.id, roles: ['observer'], source: 'manual', addedMs: 0 })
-  bob.handleDatagrams('data', () => {})
-  await assert.rejects(observer.datagrams(to), code('FABRIC_FORBIDDEN'))
+  bob.udp.handle('data', () => {})
+  await assert.rejects(observer.udp.open(to), code('FABRIC_FORBIDDEN'))
   const stranger = await agent(t, { trust: [{ agent: bob.id }] })
-  await assert.rejects(stranger.datagrams(to))
+  await assert.rejects(stranger.udp.open(to))
   assert.equal(
     bob.peers().some((peer) => peer.agent === stranger.id),
     false,
@@ -355,8 +355,8 @@ test('a multicast group over loopback: one datagram for all, nothing in the clea
     await owner.trust.add({ agent: member.id, roles: ['member'], source: 'manual', addedMs: 0 })
     await member.trust.add({ agent: owner.id, roles: ['member'], source: 'manual', addedMs: 0 })
   }
-  const group = await owner
-    .multicastGroup<Uint8Array>({ name: 'telemetry', address: '/ip4/239.77.3.1/udp/0' })
+  const group = await owner.udp
+    .createGroup<Uint8Array>({ name: 'telemetry', address: '/ip4/239.77.3.1/udp/0' })
     .catch((error: unknown) => {
       if (!(error instanceof TransportError)) throw error
       t.skip(`no multicast here: ${error.message}`)
@@ -364,9 +364,7 @@ test('a multicast group over loopback: one datagram for all, nothing in the clea
   if (group === undefined) return
   const to = owner.addresses[0] ?? assert.fail()
   const joined = await Promise.all(
-    members.map((member) =>
-      soon(member.joinMulticastGroup<Uint8Array>(to, 'telemetry'), 'the welcome'),
-    ),
+    members.map((member) => soon(member.udp.joinGroup<Uint8Array>(to, 'telemetry'), 'the welcome')),
   )
   assert.deepEqual(joined.map(({ sender }) => sender).toSorted(), [1, 2, 3])
   // Somebody else on the same address, with no key.

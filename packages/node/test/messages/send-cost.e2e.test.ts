@@ -89,7 +89,7 @@ for (const publications of [0, 50])
     const { createAgent } = await import(${JSON.stringify(import.meta.resolve('../../src/index.ts'))})
     const agent = await createAgent({ name: 'brief' })
     const host = await agent.join(process.argv[1], { roles: ['subscriber'] })
-    await agent.ping(host)
+    await agent.sessions.ping(host)
     for (let call = 0; call < 50; call += 1) await agent.send(host, 'json', call)
     for (let call = 0; call < ${publications}; call += 1) await agent.topics.publish('news', new Uint8Array(9))
     process.exit()`

@@ -25,17 +25,14 @@ function namesIn(part: string): string[] {
 }
 
 /** What the interfaces of the agent and its features declare, by their sources: types are gone when a program runs. */
-function declared(file: string, ending: string): Map<string, string> {
+function declared(file: string): Map<string, string> {
   const paths = globSync(
     [`packages/node/src/**/${file}`, '{packages,features,integrations}/*/src/feature/index.ts'],
     {
       cwd: root,
     },
   )
-  const pattern = new RegExp(
-    `^export interface \\w*${ending}\\b[^\\n]*\\{\\n([\\s\\S]*?)^\\}`,
-    'gm',
-  )
+  const pattern = /^export interface (?:\w*Members|NodeAgent)\b[^\n]*\{\n([\s\S]*?)^\}/gm
   const body = paths
     .flatMap((path) => [...text(path).matchAll(pattern)].map(([, one]) => one))
     .join('')
@@ -45,35 +42,13 @@ function declared(file: string, ending: string): Map<string, string> {
 
 test('the reference lists each member of an agent, and each that it lists exists', async () => {
   verifies('R167', 'R288')
-  const members = declared('agent-members.ts', 'Members')
-  assert.ok(members.size > 20)
+  const members = declared('node-agent.ts')
+  assert.ok(members.size > 20 && members.size <= 41)
   assert.deepEqual(namesIn(section('## Members')), [...members.keys()].sort())
   await using agent = await createAgent()
   for (const name of members.keys()) assert.ok(name in agent, name)
   for (const name of ['mail', 'topics', 'udp', 'sessions', 'network', 'security'] as const)
     assert.deepEqual(namesIn(section(`### \`${name}\``)), Object.keys(agent[name]).sort(), name)
-})
-
-test('the reference says what replaces each earlier name, and the agent has it', async () => {
-  const rows = section('## Earlier names').matchAll(/^\| `(\w+)` \| (?:`agent\.(.*?)`)?/gm)
-  const successors = new Map([...rows].map(([, name = '', path]) => [name, path]))
-  const earlier = declared('earlier-names.ts', 'EarlierNames')
-  assert.ok(earlier.size > 30)
-  assert.deepEqual([...successors.keys()].sort(), [...earlier.keys()].sort())
-  await using agent = await createAgent()
-  for (const [name, comment] of earlier) {
-    const path = successors.get(name)
-    assert.equal(path, /^@deprecated Use `agent\.(.*)`\.$/.exec(comment)?.[1], name)
-    const steps = path?.split('.') ?? []
-    let owner: unknown = agent
-    for (const [index, step] of steps.entries()) {
-      const key = step.replace('()', '')
-      assert.ok(key in (owner as object), `agent.${path}`)
-      // The last one is not read: some throw unless the agent is configured for them.
-      if (index < steps.length - 1) owner = (owner as Record<string, unknown>)[key]
-      if (step !== key) owner = (owner as () => unknown).call(agent)
-    }
-  }
 })
 
 test('the guides are there: architecture, performance, security, threats, and examples that run', () => {

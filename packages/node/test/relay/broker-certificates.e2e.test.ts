@@ -40,9 +40,9 @@ for (const { name, program, start } of subjects) {
     const send = (text: string) => alice.agent.mail.send(bob.id, 'json', text, { receipt: 'read' })
     assert.equal((await send('one')).signer, bob.id)
 
-    alice.agent.certificates.show(await swarm.issue('alice', alice.keys))
+    alice.agent.security.certificates.show(await swarm.issue('alice', alice.keys))
     await sleep(alice.issued.certificate.notAfterMs + 1100 - Date.now())
-    assert.partialDeepStrictEqual(bob.access.judge.of(alice.agent.id), {
+    assert.partialDeepStrictEqual(bob.security.access.judge.of(alice.agent.id), {
       reason: 'certificate_expired',
     })
     assert.equal((await send('two')).signer, bob.id)
@@ -55,7 +55,7 @@ for (const { name, program, start } of subjects) {
     const { agent: bob } = await swarm.agent('bob', optionsAt(server.url))
     const alice = await swarm.agent('alice', { ...optionsAt(server.url), shows: 'nothing' })
     bob.handle('json', () => {})
-    alice.agent.certificates.show({ chain: alice.chain })
+    alice.agent.security.certificates.show({ chain: alice.chain })
     const receipt = await alice.agent.mail.send(bob.id, 'json', 'hello', { receipt: 'read' })
     assert.equal(receipt.signer, bob.id)
   })
@@ -67,7 +67,7 @@ for (const { name, program, start } of subjects) {
     const lax = { ...optionsAt(server.url), certificates: { admission: 'ignore' } } as const
     const { agent: bob } = await swarm.agent('bob', optionsAt(server.url))
     const revoked = await swarm.agent('revoked', lax)
-    await swarm.revoke(revoked, bob.certificates.verifier ?? assert.fail())
+    await swarm.revoke(revoked, bob.security.certificates.verifier ?? assert.fail())
     const alice = await swarm.agent('alice', lax)
     const refused = [revoked, await foreign.agent('foreign', lax)]
     const authors: string[] = []
@@ -115,7 +115,7 @@ test('mail of a stranger waits while the broker cannot give its certificate', wi
       // Redis answers GET of a list with an error.
       await redis(url, 'LPUSH', key, 'x')
     },
-    (_, { agent, chain }) => agent.certificates.show({ chain }),
+    (_, { agent, chain }) => agent.security.certificates.show({ chain }),
   ),
 )
 
@@ -125,7 +125,9 @@ test('mail of a stranger waits for the revocation lists of its issuers', withRed
     async () => {},
     ({ authority }, _, bob) => {
       for (const { label } of authority.issuers.all())
-        bob.certificates.verifier?.updateCrl(authority.lists.newest(label)?.encoded as Uint8Array)
+        bob.security.certificates.verifier?.updateCrl(
+          authority.lists.newest(label)?.encoded as Uint8Array,
+        )
     },
   ),
 )

@@ -37,7 +37,7 @@ for (const { name, program, start } of subjects) {
     const receipt = await read
     assert.equal(receipt.signer, bob.id)
     assert.deepEqual(got, ['one', 'two'])
-    assert.equal(alice.mailbox.explain(bob.id).path, 'relay')
+    assert.equal(alice.mail.box.explain(bob.id).path, 'relay')
   })
 }
 

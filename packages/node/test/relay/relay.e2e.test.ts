@@ -47,7 +47,7 @@ test('mail reaches an agent that was never there with its sender, and its receip
   assert.equal(stored.signer, relay.id)
   assert.ok(verifyReceipt(stored.encoded, { keepers: [relay.id], level: 'stored' }).ok)
   const read = alice.send(bobId, 'data', utf8Encode('again'), { receipt: 'read' })
-  await eventually(() => relay.relay?.service?.use.parcels === 2)
+  await eventually(() => relay.network.relay?.service?.use.parcels === 2)
   await using back = await startBob()
   const got: (string | undefined)[] = []
   back.handle('data', ({ payload }) => {
@@ -57,7 +57,7 @@ test('mail reaches an agent that was never there with its sender, and its receip
   assert.deepEqual(got, ['hello', 'again'])
   assert.equal(receipt.signer, bobId)
   assert.equal(receipt.level, 'read')
-  await eventually(() => relay.relay?.service?.use.parcels === 0)
+  await eventually(() => relay.network.relay?.service?.use.parcels === 0)
   await alice.close()
 })
 
@@ -85,7 +85,7 @@ test('mail goes by session, by relay and by bundle, as each fails, and back agai
     agent.handle('data', ({ payload }) => void got.push(utf8Decode(payload)))
   const send = (text: string, receipt: 'sent' | 'stored' | 'read') =>
     alice.send(bob.id, 'data', utf8Encode(text), { receipt })
-  const wayOf = () => alice.mailbox.explain(bob.id).path
+  const wayOf = () => alice.mail.box.explain(bob.id).path
 
   listen(bob)
   await alice.connect(`/memory/bob-b/p2p/${bob.id}`)
@@ -99,7 +99,7 @@ test('mail goes by session, by relay and by bundle, as each fails, and back agai
   await send('by bundle', 'sent')
   assert.equal(wayOf(), 'bundle')
   await alice.connect(courier.addresses[0] ?? '')
-  await eventually(() => (courier.bundles?.node.usage.bundles ?? 0) > 0)
+  await eventually(() => (courier.network.bundles?.node.usage.bundles ?? 0) > 0)
 
   await using back = await startBob()
   listen(back)

@@ -36,7 +36,7 @@ test('a required audit log lets nobody in while its disk is full, and then goes 
   const listen = ['/memory/full-disk-audit']
   const alice = await createAgent({ name: 'alice', audit, listen, logger: notes.logger })
   await using bob = await createAgent({ name: 'bob' })
-  const token = await alice.issueJoinToken()
+  const token = await alice.invite()
   disk.fill()
   await assert.rejects(bob.join(token), { code: 'SESSION_BUSY' })
   assert.ok(notes.has(/^audit-stopped .*full.*the log continues by itself/))
@@ -61,7 +61,7 @@ test('an audit log by best effort begins when its disk has room, and the agent b
   const clock = new VirtualClock()
   const audit = { mode: 'best-effort', file: join(disk.path, 'log.db') } as const
   await using alice = await createAgent({ audit, clock })
-  const log = () => alice.auditLog
+  const log = () => alice.security.auditLog
   assert.equal(log(), undefined)
   disk.free()
   await eventually(
@@ -86,13 +86,13 @@ test('an audit log that is taken away is written anew, whole', async (t) => {
     kind: 'POLICY',
     fields: { event: 'changed', policy: 'a', digest: '', timestamp: '' },
   } as const
-  const index = await alice.auditLog?.append(record)
-  await alice.auditLog?.checkpoint()
+  const index = await alice.security.auditLog?.append(record)
+  await alice.security.auditLog?.checkpoint()
   renameSync(file, join(folder, 'elsewhere.db'))
   for (const end of ['-wal', '-shm']) rmSync(`${file}${end}`)
-  await assert.rejects(alice.auditLog?.append(record) as Promise<number>, /was deleted/)
+  await assert.rejects(alice.security.auditLog?.append(record) as Promise<number>, /was deleted/)
   await eventually(() => notes.has(/^audit-resumed/))
-  await alice.auditLog?.append(record)
+  await alice.security.auditLog?.append(record)
   await alice.close()
   using log = AuditDatabase.read(file)
   assert.ok(log.size > (index ?? 0) + 1)
@@ -108,7 +108,7 @@ test('bundles that were taken over outlive a full disk and a file that is taken 
   const home = join(disk.path, 'alice')
   const options = { home, dtn: { isOn: true }, logger: notes.logger }
   const lifetimeMs = 60_000
-  const nodeOf = ({ bundles }: NodeAgent) => bundles?.node ?? assert.fail()
+  const nodeOf = ({ network: { bundles } }: NodeAgent) => bundles?.node ?? assert.fail()
   const send = (agent: NodeAgent, text: string) => {
     const node = nodeOf(agent)
     return node.send({ destination: `${node.node}box`, payload: utf8Encode(text), lifetimeMs })
@@ -151,11 +151,11 @@ test('a group goes on after a full disk and a file that is taken away: nothing s
   const options = { name: 'alice', home, mailbox, listen: [address], logger }
   const alice = await createAgent(options)
   await using bob = await createAgent({ name: 'bob' })
-  await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
-  const team = await alice.group.create('team')
+  await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
+  const team = await alice.groups.create('team')
   await team.invite(bob.id)
-  await eventually(async () => (await bob.group.invitations()).length > 0)
-  const bobs = await bob.group.join('team')
+  await eventually(async () => (await bob.groups.invitations()).length > 0)
+  const bobs = await bob.groups.join('team')
   const heard: string[] = []
   const listening = listen(bobs, heard)
   await team.send('note', utf8Encode('alice 1'))
@@ -178,7 +178,7 @@ test('a group goes on after a full disk and a file that is taken away: nothing s
   await alice.close()
   // All of it is on the disk.
   await using again = await createAgent(options)
-  const found = await again.group.open('team')
+  const found = await again.groups.open('team')
   assert.deepEqual([found.unread, found.authenticator], [1, bobs.authenticator])
   await again.connect(bob.id).catch(() => {})
   await bobs[Symbol.asyncDispose]()

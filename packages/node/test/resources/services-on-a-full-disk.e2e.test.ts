@@ -59,7 +59,7 @@ test('a relay confirms no mail that it cannot keep, and keeps it when there is r
   assert.equal((await second).signer, relay.id)
   await using back = await createAgent({ relay: { use }, store, mailStore })
   await back.connect(relay.id)
-  const inbox = back.inbox({ types: ['data'] })
+  const inbox = back.mail.inbox({ types: ['data'] })
   const sizes = [await inbox.next(), await inbox.next()].map(
     (mail) => (mail?.payload as Uint8Array | undefined)?.length,
   )
@@ -132,12 +132,12 @@ test('a removal that a full disk has refused is stored when it is repeated', {
   disk.fill()
   await assert.rejects(remove(), /full/)
   await assert.rejects(remove(), /full/)
-  assert.equal(agent.access.isRemoved(thief.id), true)
+  assert.equal(agent.security.access.isRemoved(thief.id), true)
   disk.free()
   await remove()
   // As after a kill: this one has only what is on the disk.
   await using other = await createAgentForTask({ home, logger: silentLogger })
-  assert.equal(other.access.isRemoved(thief.id), true)
+  assert.equal(other.security.access.isRemoved(thief.id), true)
 })
 
 test('of two removals at once on a full disk, neither reports success', { skip }, async (t) => {
@@ -146,7 +146,9 @@ test('of two removals at once on a full disk, neither reports success', { skip }
   await using agent = await createAgent({ home: join(disk.path, 'home'), logger: silentLogger })
   emptyLog(join(disk.path, 'home'))
   disk.fill()
-  const outcomes = await Promise.allSettled([1, 2].map(() => agent.access.shutOut(thief.id)))
+  const outcomes = await Promise.allSettled(
+    [1, 2].map(() => agent.security.access.shutOut(thief.id)),
+  )
   disk.free()
   assert.deepEqual(
     outcomes.map(({ status }) => status),

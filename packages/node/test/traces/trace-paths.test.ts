@@ -7,14 +7,13 @@ import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { registerSdk } from '@myelin/fixtures/traces'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import type { AgentCore } from '../../src/core.ts'
+import { coreOf } from '../../src/core.ts'
 
 /** The example of W3C Trace Context §3.2.3. */
 const trace = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'
 const traceOf = (number: number) => trace.replace('00f0', `${1000 + number}`)
 
-const mayTrace = (from: NodeAgent, to: NodeAgent) =>
-  (from as unknown as AgentCore).fabric.mayTrace(to.id)
+const mayTrace = (from: NodeAgent, to: NodeAgent) => coreOf(from).fabric.mayTrace(to.id)
 
 function arrivalsAt(agent: NodeAgent): Map<unknown, string | undefined> {
   const arrived = new Map<unknown, string | undefined>()

@@ -32,7 +32,7 @@ async function client(workers: AgentWorkers): Promise<NodeAgent> {
   const agent = await createAgent({ trust: [{ agent: workers.id }] })
   for (const type of types) registerBytes(agent, type)
   await workers.trust.add({ agent: agent.id, roles: ['member'], source: 'manual', addedMs: 0 })
-  agent.learn({ agent: workers.id, addresses: workers.addresses.map(withoutPeer) })
+  agent.sessions.learn({ agent: workers.id, addresses: workers.addresses.map(withoutPeer) })
   return agent
 }
 

@@ -11,7 +11,7 @@ test('workers sign with the hybrid key of their home, by which peers know the ag
   await using bob = await createAgent()
   {
     await using alice = await createAgent({ ...options, keys: { hybridRecords: true } })
-    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   }
   const module = new URL('./worker-module.ts', import.meta.url)
   await using workers = await startAgentWorkers({ ...options, module, workers: 1 })

@@ -2,7 +2,7 @@
  * Dials agents from a browser with its own WebSocket. It imports nothing from Node.js.
  *
  * ```ts
- * import { websocketClient } from 'myelin/transport/browser'
+ * import { websocketClient } from '@myelin/transport/browser'
  *
  * const transport = websocketClient()
  * console.log(transport.handles('/dns4/agent.example.org/tcp/443/tls/ws')) // prints: true

@@ -1,7 +1,6 @@
 // The message and stream types of an agent's own features. Many features register theirs only when
 // they are first used, so the registry cannot tell which names are free.
 
-
 interface Registry {
   get(name: string): unknown
 }
@@ -29,10 +28,7 @@ export const ownTypes: ReadonlySet<string> = new Set([
 /** Those that the features of one agent declare, by its registry. */
 const declared = new WeakMap<object, ReadonlySet<string>>()
 
-export function keepTypesForFeatures(
-  registry: Registry,
-  types: readonly string[],
-): void {
+export function keepTypesForFeatures(registry: Registry, types: readonly string[]): void {
   declared.set(registry, new Set(types))
 }
 

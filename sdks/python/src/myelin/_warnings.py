@@ -1,4 +1,4 @@
-"""Behaviour that differs from that of an earlier release. A process is warned once, when it takes effect."""
+"""Warnings that a process gets once."""
 
 from __future__ import annotations
 

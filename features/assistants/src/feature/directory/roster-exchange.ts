@@ -30,10 +30,7 @@ import type { MachineKeys } from '../storage/machine-keys.ts'
 import type { Directory } from './directory.ts'
 
 export interface RosterExchangeParts {
-  readonly agent: Pick<
-    Agent,
-    'id' | 'name' | 'types' | 'publish' | 'subscribe' | 'watchPeers' | 'ping' | 'peers'
-  >
+  readonly agent: Pick<Agent, 'id' | 'name' | 'types' | 'topics' | 'sessions' | 'peers'>
   /** Signs as the agent. */
   readonly signer: EnvelopeSigner
   readonly keys: MachineKeys
@@ -82,7 +79,7 @@ export class RosterExchange implements Disposable {
     const { agent, directory, logger, heard } = this.#parts
     registerOnce(agent, rosterType)
     this.#opened.use(
-      agent.subscribe<Roster>(rosterTopic, ({ from, payload, type }) => {
+      agent.topics.subscribe<Roster>(rosterTopic, ({ from, payload, type }) => {
         if (type !== rosterTypeName) return
         const outcome = directory.take(from, payload)
         if (outcome === 'refused') return logger.log('warn', 'roster-refused', { agent: from })
@@ -91,7 +88,7 @@ export class RosterExchange implements Disposable {
       }),
     )
     this.#opened.use(
-      agent.watchPeers((event) => {
+      agent.sessions.watch((event) => {
         if (event.kind === 'connected') void this.#greet(event.peer.agent)
         if (event.kind === 'connected' || event.kind === 'disconnected') heard()
       }),
@@ -122,7 +119,7 @@ export class RosterExchange implements Disposable {
 
   /** A peer has told its topics when it answers. */
   async #greet(peer: AgentId): Promise<void> {
-    await this.#parts.agent.ping(peer).catch(() => {})
+    await this.#parts.agent.sessions.ping(peer).catch(() => {})
     this.changed()
   }
 
@@ -144,7 +141,11 @@ export class RosterExchange implements Disposable {
     const isFor = (peer: AgentId) => directory.shareOf(peer) === share
     if (!agent.peers().some((peer) => isFor(peer.agent))) return
     const told = share === 'roster' ? this.#roster() : await this.#card()
-    await agent.publish(rosterTopic, told, { type: rosterTypeName, ifUnheard: 'ignore', isFor })
+    await agent.topics.publish(rosterTopic, told, {
+      type: rosterTypeName,
+      ifUnheard: 'ignore',
+      isFor,
+    })
   }
 
   #roster(): Roster {

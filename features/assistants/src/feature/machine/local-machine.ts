@@ -30,17 +30,7 @@ export interface LocalMachineParts extends Pick<MachineLeasesParts, 'cluster'> {
   readonly agent: Pick<Fabric, 'mayTrace'> &
     Pick<
       Agent,
-      | 'id'
-      | 'name'
-      | 'types'
-      | 'handle'
-      | 'send'
-      | 'request'
-      | 'publish'
-      | 'subscribe'
-      | 'watchPeers'
-      | 'ping'
-      | 'peers'
+      'id' | 'name' | 'types' | 'handle' | 'send' | 'request' | 'topics' | 'sessions' | 'peers'
     >
   /** Signs as the agent. */
   readonly signer: EnvelopeSigner

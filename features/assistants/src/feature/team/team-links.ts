@@ -127,7 +127,7 @@ export class TeamLinks implements Disposable {
     if (before?.atMs === atMs || this.#isClosed) return
     agent.learn({ agent: host, addresses, heardFrom: broughtBy })
     if (agent.known(host)?.addresses.length === 0) return
-    this.#links.set(host, { atMs, keeping: before?.keeping ?? agent.keep(host) })
+    this.#links.set(host, { atMs, keeping: before?.keeping ?? agent.sessions.keep(host) })
     await core.rememberPeer(host)
   }
 }

@@ -61,7 +61,7 @@ export class Team implements MachineTeam, AsyncDisposable {
     this.#opened.use(desk.watch(() => this.#plan(soonMs)))
     this.#opened.use(trust.watch(() => this.#plan(soonMs)))
     this.#opened.use(
-      agent.watchPeers((event) => {
+      agent.sessions.watch((event) => {
         if (event.kind === 'reconnecting' && event.code === 'SESSION_NOT_TRUSTED')
           if (event.attempt > 2) this.#closedDoors.add(event.agent)
         if (event.kind === 'disconnected') exchange.forget(event.agent)

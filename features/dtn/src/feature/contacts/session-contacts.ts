@@ -39,7 +39,7 @@ export function nodeOfAgent(agent: AgentId): Endpoint {
 
 /** Keeps contact with every connected agent that accepts bundles, until disposed. */
 export function contactsOverSessions(
-  agent: Pick<Agent, 'types' | 'handle' | 'request' | 'peers' | 'watchPeers'>,
+  agent: Pick<Agent, 'types' | 'handle' | 'request' | 'peers' | 'sessions'>,
   node: BundleNode,
   { clock, bundleBytesMax, prefer }: SessionContactOptions,
 ): Disposable {
@@ -93,7 +93,7 @@ export function contactsOverSessions(
     const taken = await node.take(payload.slice(), nodeOfAgent(from))
     return Uint8Array.of(taken.ok ? answers.taken : answers.refused)
   })
-  const watching = agent.watchPeers((event) => {
+  const watching = agent.sessions.watch((event) => {
     if (event.kind === 'connected') begin(event.peer.agent)
     else if (event.kind === 'disconnected') {
       const { agent: id } = event

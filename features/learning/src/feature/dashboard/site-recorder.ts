@@ -31,7 +31,7 @@ export class SiteRecorder implements WorkRecorder {
     const record = { ...newRecord({ options: {}, rounds: 0, wanted: 0 }), site: this.#site }
     this.#recorder = new Recorder({ ...record, state: 'training' }, home, progressFile)
     this.#recorder.save()
-    this.#watch = agent.watchPeers(() => {
+    this.#watch = agent.sessions.watch(() => {
       if (isConnected() !== this.#site.isConnected) this.#change({ isConnected: isConnected() })
     })
   }

@@ -90,7 +90,7 @@ export async function coordinateTraining(
     onEvent: (swarm: SwarmEvent | LeadershipEvent) => {
       say({ event: 'swarm', swarm })
       const status = progressOf(swarm, plan.rounds)
-      if (status !== undefined) void host.shareProgress(agent.topics, status)
+      if (status !== undefined) void host.shareProgress(agent, status)
     },
     onBudget: async (entry: BudgetEntry) => {
       await agent.security.auditLog?.append(trainingRecord(entry, systemClock.wallMs()))
@@ -186,16 +186,13 @@ interface Sampler extends Disposable {
 }
 
 /** Pings every connected worker at intervals, through the same sessions as all other messages. */
-function sampleRoundTrips(agent: {
-  peers(): readonly { readonly agent: string }[]
-  ping(to: string): Promise<number>
-}): Sampler {
+function sampleRoundTrips(agent: Pick<TrainingAgent, 'peers' | 'sessions'>): Sampler {
   const samples: number[] = []
   // biome-ignore lint/style/noRestrictedGlobals: a command runs on the clock of the system.
   const timer = setInterval(() => {
     for (const peer of agent.peers()) {
       if (samples.length >= samplesMax) return
-      agent.ping(peer.agent).then(
+      agent.sessions.ping(peer.agent).then(
         (ms) => samples.push(Math.round(ms * 1000) / 1000),
         () => {},
       )

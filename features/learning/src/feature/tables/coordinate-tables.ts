@@ -56,7 +56,7 @@ export async function coordinateTables(
   const mesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
   const coordinator = { ...mesh, home, listen, tokens: String(tokens) }
   await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
-  agent.watchPeers((event) => {
+  agent.sessions.watch((event) => {
     if (event.kind === 'disconnected' && !agent.peers().some((one) => one.agent === event.agent))
       onTurn?.({ worker: event.agent, is: 'absent' })
   })

@@ -31,7 +31,7 @@ export function candidatesFor(host: ViewHost, rules: readonly ShareRule[]): Cand
   const { fabric, home, core } = host
   const ids = new Set([
     ...rules.flatMap(({ peers }) => peers),
-    ...fabric.sessions().keys(),
+    ...fabric.sessionsByPeer().keys(),
     ...home.trust.list().map(({ agent }) => agent),
     ...core.rememberedPeers(),
   ])

@@ -4,7 +4,7 @@ import { RecentMap } from '@myelin/base'
 import type { ViewAction, ViewBlock, ViewRow } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../../agent/node-agent.ts'
-import { coreOf } from '../../control/known-machines.ts'
+import { coreOf } from '../../core.ts'
 import { counted } from '../../health/health-lines.ts'
 import { lastContactOf, linkTo, type MachineReport, machineReports } from './machine-report.ts'
 
@@ -30,7 +30,7 @@ export class EndedPrograms {
 
   /** Forgets those of these programs that have ended. Returns a text for the person. */
   async forget(ids: readonly string[]): Promise<string> {
-    const { trust, memory } = coreOf(this.#agent)
+    const { trust, peerMemory: memory } = coreOf(this.#agent)
     const ended = this.reports().filter(({ id, hasEnded }) => hasEnded && ids.includes(id))
     for (const { id } of ended) {
       this.#forgotten.set(id, true)

@@ -15,9 +15,9 @@ import { parseAgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { vouchers } from '../../admission/peer-explanation.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
-import { coreOf } from '../../control/known-machines.ts'
 import { PeerNames } from '../../control/peer-names.ts'
 import { waysTo } from '../../control/peer-ways.ts'
+import { coreOf } from '../../core.ts'
 import type { MachineReport } from './machine-report.ts'
 import * as reports from './machine-report.ts'
 
@@ -60,7 +60,8 @@ export function machinePage(agent: NodeAgent, machine: MachineReport): ViewPage 
 /** Undefined unless this is the id of an agent that was removed. */
 export function removedPage(agent: NodeAgent, written: string): ViewPage | undefined {
   const id = parseAgentId(written)
-  if (!id.ok || blockOf(coreOf(agent).access.guard, id.value) !== 'removed') return undefined
+  if (!id.ok || blockOf(coreOf(agent).security.access.guard, id.value) !== 'removed')
+    return undefined
   const command = `myelin trust add ${id.value}`
   return {
     title: 'Removed machine',
@@ -89,7 +90,8 @@ function sessionFacts(agent: NodeAgent, machine: MachineReport, session: Session
 }
 
 function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
-  const { fabric, access } = coreOf(agent)
+  const { fabric } = coreOf(agent)
+  const { access } = coreOf(agent).security
   const { calledMs, retryMs } = machine.contact
   const unplanned = fabric.isKept(machine.id) ? 'in progress' : 'when a session is needed'
   const next = retryMs === undefined ? unplanned : { atMs: retryMs }
@@ -106,7 +108,7 @@ function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
 
 function rightsFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
   const { id, version = 'unknown', roles } = machine
-  const judgement = coreOf(agent).access.judge.preview(id)
+  const judgement = coreOf(agent).security.access.judge.preview(id)
   const expiries = reports.expiriesOf(agent, machine)
   return [
     ['Agent id', { text: id, isCode: true, copy: id }],

@@ -8,8 +8,9 @@ import type { Session } from '@myelin/session'
 import { darkTransportName, onionTransportName } from '@myelin/transport/hidden-address'
 import { isHandshakeRefusal } from '../../admission/refusals.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
-import { coreOf, type KnownMachine, knownMachines } from '../../control/known-machines.ts'
+import { type KnownMachine, knownMachines } from '../../control/known-machines.ts'
 import { PeerNames } from '../../control/peer-names.ts'
+import { coreOf } from '../../core.ts'
 import { absenceOf, type MachineState, notAnswering } from './absence.ts'
 
 /** Its `name` is never empty, and cannot be mistaken for that of another. */
@@ -29,7 +30,8 @@ const silent: MachineState = {
 }
 
 export function machineReports(agent: NodeAgent): MachineReport[] {
-  const { fabric, access, memory, securityLog, contacts, trust } = coreOf(agent)
+  const { fabric, peerMemory: memory, contacts, trust } = coreOf(agent)
+  const { access, log: securityLog } = coreOf(agent).security
   const { judge, guard } = access
   const refusals = securityLog.recent().filter(isHandshakeRefusal)
   const refusalOf = new Map(refusals.map((event) => [event.agent, event]))
@@ -150,7 +152,7 @@ export function removeAction({ id, name }: MachineReport): ViewAction {
 
 /** Of the chain that it has shown last. */
 function certificateEndOf(agent: NodeAgent, id: AgentId): number {
-  const chain = coreOf(agent).access.judge.credentialsOf(id)?.chain ?? []
+  const chain = coreOf(agent).security.access.judge.credentialsOf(id)?.chain ?? []
   const ends = chain.map(decodeCertificate).map((one) => (one.ok ? one.value.notAfterMs : Infinity))
   return Math.min(...ends)
 }

@@ -18,7 +18,10 @@ const type = 'mesh-revocations'
 const waiting = { messagesMax: 256, bytesMax: 64 * 1024 * 1024 } as const
 
 export function spreadRevocations({
-  agent: { fabric, certificates },
+  agent: {
+    fabric,
+    security: { certificates },
+  },
   clock,
   neighbours,
 }: RevocationParts): Disposable & { offer(to: AgentId): void } {

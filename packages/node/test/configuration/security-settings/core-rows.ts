@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { hasPassphrase, type NodeAgent } from '@myelin/node'
 import { settingAt } from '../../../src/configuration/setting-paths.ts'
-import { coreOf } from '../../../src/control/known-machines.ts'
+import { coreOf } from '../../../src/core.ts'
 import { loopback, type Row, type Rows, type Scene, succeeds } from './scene.ts'
 
 /** Observes what every new session of the agent is made with. */
