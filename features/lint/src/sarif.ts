@@ -6,7 +6,7 @@ import { relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ownVersion } from '@myelin/base'
 import { isInside } from '@myelin/base/file-rules'
-import { checkOptions, is, warnOnce } from '@myelin/base/options'
+import { checkOptions, is } from '@myelin/base/options'
 import type { LintIssue, LintPlace, LintResults, Severity, WaivedIssue } from './model/results.ts'
 import { lintRules } from './rules/all-rules.ts'
 
@@ -36,11 +36,6 @@ export function toSarif(results: LintResults, options: SarifOptions = {}): objec
   const { root = '.', waivedAs } = options
   const { issues, waived, checks, skipped, filesChecked, rulesExecuted } = results
   const [suppressed, notified] = waivedAs === 'suppressions' ? [waived, []] : [[], waived]
-  if (waivedAs === undefined && waived.length > 0)
-    warnOnce(
-      'SARIF_WAIVED',
-      'waived issues are notifications, and not results; set waivedAs, or --waived-as, to suppressions for results, or to notifications to accept that',
-    )
   const rules = lintRules.map(({ id, severity, summary, mend }) => ({
     id,
     shortDescription: { text: summary },

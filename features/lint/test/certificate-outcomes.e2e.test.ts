@@ -29,7 +29,7 @@ for (const [event, expected] of [
     const [home, clock] = [join(folder.path, 'ann'), new VirtualClock(Date.now())]
     {
       await using agent = await createAgent({ home, ...(event === 'outage' && { clock }) })
-      const { certificate } = await agent.certificates.enrol(await running.token('ann'))
+      const { certificate } = await agent.security.certificates.enrol(await running.token('ann'))
       assert.equal(await said({ agent }), '')
       const revoked =
         event === 'distrust' ? authority.issuers.all().at(-1)?.certificate : certificate
@@ -42,6 +42,6 @@ for (const [event, expected] of [
     assert.match(await said({ paths: [home] }), expected)
     await using next = await runningAuthority()
     await using agent = await createAgent({ home })
-    await agent.certificates.enrol(await next.token('ann'))
+    await agent.security.certificates.enrol(await next.token('ann'))
     assert.equal(await said({ agent }), '')
   })

@@ -88,11 +88,6 @@ export class Gossip {
 
   /** With `sleepsWhenIdle`, call this when a topic may have a new candidate. */
   wake(): void {
-    this.#wake()
-  }
-
-  /** A subclass may have had its own `wake` before this class did. */
-  #wake(): void {
     this.#ageScores()
     this.#heartbeat.wake()
   }
@@ -115,7 +110,7 @@ export class Gossip {
 
   /** Subscribes until disposed. Returns undefined if there are too many topics. */
   listen(tag: TopicTag, listener: Listener): Disposable | undefined {
-    this.#wake()
+    this.wake()
     const topic = this.#topics.get(tag) ?? this.#enter(tag, listener)
     const own = { ...listener }
     topic?.listeners.add(own)
@@ -135,7 +130,7 @@ export class Gossip {
    * belongs to a batch. Returns the number of peers to which it was sent at once.
    */
   publish(tag: TopicTag, envelope: Uint8Array, proof?: Uint8Array): number {
-    this.#wake()
+    this.wake()
     const message: SignedMessage =
       proof === undefined ? { kind: 'message', envelope } : { kind: 'batched', proof, envelope }
     const { id, mark, frame } = letterOf(message, encodeGossip(message))
@@ -165,7 +160,7 @@ export class Gossip {
 
   /** Handles a message from an authenticated peer. */
   receive(from: AgentId, bytes: Uint8Array): Result<undefined, GossipFault> {
-    this.#wake()
+    this.wake()
     const nowMs = this.#nowMs()
     const taken = this.#take(from, bytes, nowMs)
     if (!taken.ok) this.counts.refused += 1
@@ -235,7 +230,7 @@ export class Gossip {
   #accepted(topic: TopicMesh, taken: Taken): void {
     const { id, mark, envelope, author, frame, by } = taken
     // A validator may have taken longer than a heartbeat.
-    this.#wake()
+    this.wake()
     const nowMs = this.#nowMs()
     this.#known.add(mark, nowMs)
     this.#scores.broughtNew(by, nowMs)
