@@ -12,7 +12,7 @@ import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
-import { builtEntries, packagePath } from './layers/workspaces.ts'
+import { packagePath } from './layers/workspaces.ts'
 import { layBundled } from './release/bundled.ts'
 import { refuseOtherRuntimes } from './release/other-runtimes.ts'
 
@@ -52,7 +52,7 @@ async function layPackage(): Promise<void> {
   const tags = new StabilityTags(outlineOf(root))
   assert.deepEqual(tags.lacking(), [], 'scripts/api/stability.ts marks members that are not there')
   // Only the declarations that an entry point leads to: each file takes a block of the disk.
-  const reached = new Set<string>()
+  const reached = new Set(['api/index.d.ts'])
   for (const [name, { types }] of Object.entries(own.exports))
     if (name !== '.') reached.add(types.replace('./dist/package/', ''))
   for (const path of reached) {
@@ -90,7 +90,7 @@ function placesOf(folder: string): (readonly [name: string, place: string])[] {
   const { name, exports, imports = {} } = readManifest(folder)
   const place = (path: string) => posix.join(basename(folder), path.replace('./dist/', ''))
   return [
-    ...builtEntries(exports).map(
+    ...Object.entries(exports).map(
       ([key, one]) => [name + key.slice(1), place(one.default)] as const,
     ),
     ...Object.entries(imports).map(([key, one]) => [name + key, place(one.default)] as const),

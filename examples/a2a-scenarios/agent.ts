@@ -1,8 +1,8 @@
 // Runs the agent of the scenarios. The argument is the port.
 
-import { type A2aHttpServer, serveA2a } from '@myelin/a2a'
-import { silentLogger } from '@myelin/base'
-import { systemClock as clock } from '@myelin/base/system'
+import { silentLogger } from 'myelin/base'
+import { systemClock as clock } from 'myelin/base/system'
+import { type A2aHttpServer, serveA2a } from 'myelin/gateway/a2a'
 import { scenarioWorker } from './scenarios.ts'
 
 export function openScenarios(port: number): Promise<A2aHttpServer> {

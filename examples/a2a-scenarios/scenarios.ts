@@ -2,9 +2,9 @@
 // compatibility kit of A2A 1.0, which recognises the agent's behaviour by them.
 
 import { TaskState } from '@a2a-js/sdk'
-import { type A2aWorker, type NewArtifact, type Turn, textPart } from '@myelin/a2a'
-import { sleep } from '@myelin/base'
-import { systemClock } from '@myelin/base/system'
+import { sleep } from 'myelin/base'
+import { systemClock } from 'myelin/base/system'
+import { type A2aWorker, type NewArtifact, type Turn, textPart } from 'myelin/gateway/a2a'
 
 /** Longer than twice the time for which the kit listens to a stream. */
 const longWorkMs = 5000

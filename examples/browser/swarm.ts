@@ -4,8 +4,9 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { silentLogger } from '@myelin/base'
-import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
+import { createAgent } from 'myelin'
+import { silentLogger } from 'myelin/base'
+import { memoryStore, systemClock, systemRandom } from 'myelin/base/system'
 import {
   defaultPlan,
   runSwarmCoordinator,
@@ -14,8 +15,7 @@ import {
   type SwarmOutcome,
   type SwarmPlan,
   testDigits,
-} from '@myelin/learning'
-import { createAgent } from '@myelin/node'
+} from 'myelin/learning'
 import { bundleBrowser } from '../../scripts/bundle-browser.ts'
 
 export interface TabSwarmOptions {

@@ -1,10 +1,10 @@
 // What runs in each tab: an agent that joins by the link of the tab and trains. It is a web worker,
 // because browsers slow down the timers of tabs that nobody looks at.
 
-import { silentLogger } from '@myelin/base'
-import { systemClock, systemRandom } from '@myelin/base/system'
-import { createAgent } from '@myelin/browser'
-import { runSwarmWorker } from '@myelin/learning'
+import { silentLogger } from 'myelin/base'
+import { systemClock, systemRandom } from 'myelin/base/system'
+import { createAgent } from 'myelin/browser'
+import { runSwarmWorker } from 'myelin/learning'
 
 /** The page sends its link, and gets lines of text. */
 addEventListener('message', async ({ data: link }) => {

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { createAgent, type NodeAgent } from 'myelin'
 import { keyValueServer } from './store.ts'
 import { chooseRate, voteOnRates } from './vote.ts'
 

@@ -6,7 +6,7 @@
 
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import type { NodeAgent } from '@myelin/node'
+import type { NodeAgent } from 'myelin'
 
 interface Answer {
   readonly status: number

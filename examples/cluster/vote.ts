@@ -1,7 +1,8 @@
 // A swarm votes on its learning rate. Each agent tries a proposal on its own data, which it shows to nobody, and is for it if
 // its network learns more in one epoch than with the rate before.
 
-import { utf8Decode, utf8Encode } from '@myelin/base'
+import type { NodeAgent } from 'myelin'
+import { utf8Decode, utf8Encode } from 'myelin/base'
 import {
   createNetwork,
   type Dataset,
@@ -10,8 +11,7 @@ import {
   generateDigits,
   SeededRandom,
   trainSteps,
-} from '@myelin/learning'
-import type { NodeAgent } from '@myelin/node'
+} from 'myelin/learning'
 
 const topic = 'learning-rate'
 

@@ -1,9 +1,9 @@
 // An evening in two quarters with three phones each, on a simulated clock and network. The same seed gives the same evening.
 
-import { sleep } from '@myelin/base'
-import { MeshKey } from '@myelin/identity'
-import { createAgent, type NodeAgent } from '@myelin/node'
-import { Simulation } from '@myelin/testkit'
+import { createAgent, type NodeAgent } from 'myelin'
+import { sleep } from 'myelin/base'
+import { MeshKey } from 'myelin/identity'
+import { Simulation } from 'myelin/simulation'
 import {
   askNoise,
   beaconName,

@@ -1,9 +1,8 @@
 // A city that listens to its own noise: phones measure, a beacon in each quarter asks the phones around it, the cloud asks the
 // beacons. All of them are members of one mesh. None of them knows how the others are reached.
 
-import { reply } from '@myelin/fabric'
-import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
-import type { StatusUpdate } from '@myelin/wire'
+import { type CreateAgentOptions, type NodeAgent, reply } from 'myelin'
+import type { StatusUpdate } from 'myelin/wire'
 
 export type Shape = NodeAgent['configuration']['mesh']['topology']
 

@@ -3,11 +3,11 @@
 //
 //   node --conditions=@myelin/source examples/learning/hospitals.ts
 
-import { silentLogger } from '@myelin/base'
-import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { publicKeyOf } from '@myelin/identity'
-import { defaultPlan, runSwarmCoordinator, runSwarmWorker, testDigits } from '@myelin/learning'
-import { createAgent, type NodeAgent } from '@myelin/node'
+import { createAgent, type NodeAgent } from 'myelin'
+import { silentLogger } from 'myelin/base'
+import { memoryStore, systemClock, systemRandom } from 'myelin/base/system'
+import { publicKeyOf } from 'myelin/identity'
+import { defaultPlan, runSwarmCoordinator, runSwarmWorker, testDigits } from 'myelin/learning'
 
 const names = ['north', 'east', 'south', 'west']
 const plan = {

@@ -1,10 +1,10 @@
 // Two agents train on MNIST: node --conditions=@myelin/source examples/learning/mnist.ts FOLDER
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
-import { silentLogger } from '@myelin/base'
-import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import { dataset, mnistPlan, runSwarmCoordinator, runSwarmWorker } from '@myelin/learning'
-import { createAgent } from '@myelin/node'
+import { createAgent } from 'myelin'
+import { silentLogger } from 'myelin/base'
+import { memoryStore, systemClock, systemRandom } from 'myelin/base/system'
+import { dataset, mnistPlan, runSwarmCoordinator, runSwarmWorker } from 'myelin/learning'
 
 const read = (name: string) => gunzipSync(readFileSync(`${process.argv[2]}/${name}-ubyte.gz`))
 const load = (part: string) =>

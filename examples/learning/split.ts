@@ -3,6 +3,7 @@
 //
 //   node --conditions=@myelin/source examples/learning/split.ts
 
+import { createAgent } from 'myelin'
 import {
   createNetwork,
   evaluate,
@@ -14,8 +15,7 @@ import {
   serveStages,
   splitWeights,
   trainPipeline,
-} from '@myelin/learning'
-import { createAgent } from '@myelin/node'
+} from 'myelin/learning'
 
 const shape = [784, 64, 64, 10]
 const rates = { learningRate: 0.1, parts: 4 }

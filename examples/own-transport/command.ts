@@ -5,7 +5,7 @@
 //   /command/stdio                                        to listen: whoever started this process
 
 import { spawn } from 'node:child_process'
-import { type ByteStream, type StreamTransport, TransportError } from '@myelin/transport'
+import { type ByteStream, type StreamTransport, TransportError } from 'myelin/transport'
 import { DuplexStream, duplexOf } from './duplex-stream.ts'
 
 const stdioAddress = '/command/stdio'

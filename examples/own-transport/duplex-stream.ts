@@ -2,7 +2,7 @@
 // compliance suite of @myelin/testkit says what else there is to keep (own-transport.test.ts runs it).
 
 import { Duplex, type Readable, type Writable } from 'node:stream'
-import { type ByteStream, type ByteStreamHandlers, TransportError } from '@myelin/transport'
+import { type ByteStream, type ByteStreamHandlers, TransportError } from 'myelin/transport'
 
 /** A stream to read and one to write as one. */
 export function duplexOf(readable: Readable, writable: Writable): Duplex {

@@ -1,8 +1,8 @@
 // The agent at the other end of the standard streams, started as `remote-agent.ts HOME AGENT-ID`: it trusts that
 // agent, adds up the bytes of a request, and ends with its session.
 
-import { parseAgentId } from '@myelin/identity'
-import { createAgent } from '@myelin/node'
+import { createAgent } from 'myelin'
+import { parseAgentId } from 'myelin/identity'
 import { command } from './command.ts'
 
 const [, , home = '', text = ''] = process.argv

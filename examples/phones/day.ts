@@ -1,9 +1,9 @@
 // Days of outages on a simulated clock: phones come by the beacon now and then, the orchestrator loses it for hours. The same
 // seed gives the same days.
 
-import type { AgentId } from '@myelin/identity'
-import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
-import { Simulation } from '@myelin/testkit'
+import type { CreateAgentOptions, NodeAgent } from 'myelin'
+import type { AgentId } from 'myelin/identity'
+import { Simulation } from 'myelin/simulation'
 import { clockOf, comeAndGo, hourMs, openOn, trustEachOther } from './outages.ts'
 import { beaconOptions, guestOptions, trainRound, workAsPhone } from './phones.ts'
 

@@ -1,9 +1,9 @@
 // A night in which two beacons train with three phones each, on a simulated clock and network. Phones pass by their beacon now
 // and then, and the orchestrator loses its connection for hours. The same seed gives the same night.
 
-import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
-import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
-import { Simulation } from '@myelin/testkit'
+import type { CreateAgentOptions, NodeAgent } from 'myelin'
+import { joinSession, runBeacon, runSession } from 'myelin/devices'
+import { Simulation } from 'myelin/simulation'
 import { comeAndGo, hourMs, openOn, timeOf, trustEachOther } from './outages.ts'
 import { beaconOptions, guestOptions, learnMean } from './phones.ts'
 

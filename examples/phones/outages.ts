@@ -1,7 +1,7 @@
 // Connections that fail for hours, on the simulated clock of an example.
 
-import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import type { Simulation } from '@myelin/testkit'
+import { type CreateAgentOptions, createAgent, type NodeAgent } from 'myelin'
+import type { Simulation } from 'myelin/simulation'
 
 export const minuteMs = 60_000
 export const hourMs = 60 * minuteMs

@@ -1,10 +1,10 @@
 // Beacon, orchestrator and phones. Work and results travel as mail: whoever sends one need not know whether, when or by
 // which way its recipient can be reached.
 
-import type { Agent } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
-import type { WeightUpdate } from '@myelin/learning'
-import type { CreateAgentOptions } from '@myelin/node'
+import type { CreateAgentOptions } from 'myelin'
+import type { Agent } from 'myelin/fabric'
+import type { AgentId } from 'myelin/identity'
+import type { WeightUpdate } from 'myelin/learning'
 
 /** Keeps mail for all that it trusts. */
 export const beaconOptions: CreateAgentOptions = { name: 'beacon', relay: { isOn: true } }

@@ -2,10 +2,10 @@
 // carries bundles between the valley and the town. The orchestrator keeps the state of the session in a vault, which
 // everyone has a copy of. All of this happens on a simulated clock and network; the same seed gives the same days.
 
-import { sleep } from '@myelin/base'
-import { joinSession, runBeacon, runSession } from '@myelin/learning/devices'
-import type { CreateAgentOptions, NodeAgent } from '@myelin/node'
-import { Simulation } from '@myelin/testkit'
+import type { CreateAgentOptions, NodeAgent } from 'myelin'
+import { sleep } from 'myelin/base'
+import { joinSession, runBeacon, runSession } from 'myelin/devices'
+import { Simulation } from 'myelin/simulation'
 import { clockOf, hourMs, minuteMs, openOn, timeOf, trustEachOther } from './outages.ts'
 import { learnMean } from './phones.ts'
 

@@ -1,9 +1,9 @@
 // An agent that computes layers 1 and 2 of other agents' networks. It prints its id and a join token, and
 // works until it is stopped. An agent that joins may send layer data, and nothing else.
 
-import type { Policy } from '@myelin/guard'
-import { serveStages } from '@myelin/learning'
-import { createAgent } from '@myelin/node'
+import { createAgent } from 'myelin'
+import type { Policy } from 'myelin/guard'
+import { serveStages } from 'myelin/learning'
 import { rates } from './plan.ts'
 
 const policy: Policy = {

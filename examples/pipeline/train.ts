@@ -5,7 +5,8 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
-import type { AgentId } from '@myelin/identity'
+import { createAgent, type NodeAgent } from 'myelin'
+import type { AgentId } from 'myelin/identity'
 import {
   createNetwork,
   evaluate,
@@ -17,8 +18,7 @@ import {
   type Stage,
   splitWeights,
   trainPipeline,
-} from '@myelin/learning'
-import { createAgent, type NodeAgent } from '@myelin/node'
+} from 'myelin/learning'
 import { rates, shape } from './plan.ts'
 
 export interface Helper {

@@ -1,7 +1,7 @@
 // What the assistant of one person has learned about them. Each device counts what it sees, also without
 // a connection, and the counts of all devices add up.
 
-import type { NodeAgent } from '@myelin/node'
+import type { NodeAgent } from 'myelin'
 
 type Vault = Awaited<ReturnType<NodeAgent['vault']['open']>>
 

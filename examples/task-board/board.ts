@@ -2,9 +2,9 @@
 // Taking a task is a note, not a lock: if two agents take the same one at the same time, both see who has it in
 // the end, and the other one looks for the next.
 
-import type { AgentId } from '@myelin/identity'
-import type { NodeAgent } from '@myelin/node'
-import type { Vault } from '@myelin/vault'
+import type { NodeAgent } from 'myelin'
+import type { AgentId } from 'myelin/identity'
+import type { Vault } from 'myelin/vault'
 
 export interface Task {
   readonly title: string

@@ -1,4 +1,4 @@
-// The members of interfaces and classes as their users see them: without private and deprecated ones, with those that come from
+// The members of interfaces and classes as their users see them: without private ones, with those that come from
 // bases which no package exports, and with the signatures of members that are borrowed from another interface.
 
 import type { Declaration, Module, Modules } from './declarations.ts'
@@ -12,8 +12,6 @@ export interface Member extends Statement {
 /** `Agent['send']` as the whole type of a member. */
 const borrowed = /^(?:readonly )?(\w+): (\w+)\['(\w+)'\]$/
 
-export const isDeprecated = ({ comment }: Statement): boolean => comment.includes('@deprecated')
-
 /** Undefined where the statement is neither an interface nor a class. */
 export function membersOf(
   modules: Modules,
@@ -23,7 +21,7 @@ export function membersOf(
   const body = bodyOf(text)
   if (body === undefined) return undefined
   return statementsOf(body)
-    .filter((member) => !isDeprecated(member) && !/^(?:#|private |protected )/.test(member.text))
+    .filter((member) => !/^(?:#|private |protected )/.test(member.text))
     .flatMap((member) => withSignature(modules, module, member))
 }
 

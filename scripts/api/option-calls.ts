@@ -32,7 +32,7 @@ const objectLike = TypeFlags.Object | TypeFlags.Intersection
 
 /** Leaves out what `isLeftOut` names by its path, with everything below it. */
 export function optionCalls(root: string, isLeftOut: (path: string) => boolean): OptionCall[] {
-  const entries = entryPoints(root).filter(({ name }) => name !== 'myelin/node')
+  const entries = entryPoints(root)
   using cleanup = new DisposableStack()
   const folder = mkdtempSync(join(tmpdir(), 'myelin-calls-'))
   cleanup.defer(() => rmSync(folder, { recursive: true }))
@@ -69,10 +69,7 @@ function publicExports(root: string, entries: readonly EntryPoint[], project: Pr
     const file = program.getSourceFile(join(root, source))
     const module = file && checker.getSymbolAtLocation(file)
     return (module === undefined ? [] : checker.getExportsOfModule(module))
-      .filter(({ name }) => {
-        const level = stabilityOf(entry, name)
-        return level === 'stable' || (level !== 'internal' && named.has(name))
-      })
+      .filter(({ name }) => stabilityOf(entry, name) === 'stable' || named.has(name))
       .map((one): Step => [`${entry}:${one.name}`, checker.getTypeOfSymbol(one)])
   })
 }
@@ -132,7 +129,7 @@ function optionsOf(checker: Checker, signature: Signature): Omit<OptionCall, 'pa
 
 function isPublic(checker: Checker, member: TypeSymbol): boolean {
   if (!isOurs(member) || /^(?:#|__|prototype$)/.test(member.name)) return false
-  return !checker.getJsDocTagsOfSymbol(member).some(({ name }) => /internal|deprecated/.test(name))
+  return !checker.getJsDocTagsOfSymbol(member).some(({ name }) => name === 'internal')
 }
 
 function isOurs(symbol: TypeSymbol | undefined): boolean {

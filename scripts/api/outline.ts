@@ -4,10 +4,8 @@
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { addAnchor } from '../docs/headings.ts'
-import { builtEntries } from '../layers/workspaces.ts'
 import { type Declaration, Modules } from './declarations.ts'
 import { type EntryPoint, entryPoints, mainModuleOf } from './entry-points.ts'
-import { isDeprecated } from './members.ts'
 import { levels, type Stability, stabilityOf } from './stability.ts'
 
 interface Manifest {
@@ -29,7 +27,6 @@ export interface Page {
   /** `myelin-guard-audit.md` */
   readonly file: string
   readonly introduction: string
-  /** With the deprecated ones. */
   readonly items: readonly Item[]
   /** Names that other projects declare, by the package that they come from. */
   readonly foreign: ReadonlyMap<string, readonly string[]>
@@ -80,7 +77,7 @@ function workspaceEntries(root: string): Map<string, string> {
   const entries = new Map<string, string>()
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports = {} } = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest
-    for (const [key, { types }] of builtEntries(exports))
+    for (const [key, { types }] of Object.entries(exports))
       entries.set(posix.join(name, key), join(root, dirname(path), types))
   }
   return entries
@@ -111,12 +108,9 @@ function sectionsOf(
 ): Map<Stability, (Item & { readonly anchor: string })[]> {
   const anchors = new Set<string>()
   addAnchor(anchors, page.name)
-  const current = page.items.filter(
-    ({ declaration }) => !declaration.statements.every(isDeprecated),
-  )
   return new Map(
     levels.map((level) => {
-      const items = current.filter(({ declaration }) => best.get(keyOf(declaration)) === level)
+      const items = page.items.filter(({ declaration }) => best.get(keyOf(declaration)) === level)
       if (items.length > 0) addAnchor(anchors, level)
       return [level, items.map((item) => ({ ...item, anchor: addAnchor(anchors, item.name) }))]
     }),

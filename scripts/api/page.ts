@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import type { Declaration, Module } from './declarations.ts'
-import { basesOf, isDeprecated, type Member, membersOf } from './members.ts'
+import { basesOf, type Member, membersOf } from './members.ts'
 import { type Item, keywordsOf, type Outline, type Page } from './outline.ts'
 import { abridged, tidy, wrapped } from './signature.ts'
 import { levels, markOf, promises, type Stability } from './stability.ts'
@@ -71,9 +71,7 @@ export class PageWriter {
       return [`The same as [\`${declaration.name}\`](${target}).`]
     }
     const rankOf = ({ comment }: Statement): number => Number(comment.includes('@experimental'))
-    const statements = declaration.statements
-      .filter((statement) => !isDeprecated(statement))
-      .sort((one, other) => rankOf(one) - rankOf(other))
+    const statements = declaration.statements.toSorted((one, other) => rankOf(one) - rankOf(other))
     const [first, ...overloads] = statements
     const passages: Passage[] = []
     const isClass = statements.some(({ text }) => keywordsOf(text).startsWith('class '))

@@ -10,58 +10,39 @@ export interface EntryMark {
   readonly stability: Stability
   /** What it holds, in Markdown, with links from docs/reference. */
   readonly about: string
-  /** Names that differ from the entry point. Of a stable one, only those in `stable` are stable. */
+  /** Its stable names. All others are experimental. */
   readonly stable?: readonly string[]
-  readonly internal?: readonly string[]
 }
 
 /** From the most to the least dependable. */
-export const levels: readonly Stability[] = ['stable', 'experimental', 'internal']
+export const levels: readonly Stability[] = ['stable', 'experimental']
 
 const main: EntryMark = {
   stability: 'stable',
   about: 'agents: `createAgent`, its options and its members',
   stable:
     names(`createAgent CreateAgentOptions TrustedPeer Configuration PartialConfiguration inMesh
-    jsonType SessionStream NodeAgent NodeAgent AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
+    jsonType SessionStream NodeAgent AgentMail AgentTopics AgentSessions AgentStats AgentNetwork
     AgentDiscovery JoinOptions JoinTokenOptions MyelinError NodeError NodeErrorCode`),
-  internal: names(`AgentKeyPlace ControlHeard ControlParts ControlServer PeerKeeper PeerKeeperParts
-    PeerMemory PrivateAgentOptions ReadConfigurationFile ReadPolicyFile RememberedPeer Home HomeOptions
-    ServeControlOptions SettingRow SyntaxFault SyntaxFaultCode SyntaxResult TomlOptions UserHome
-    keepUserName UserAgent userAgents judgeDisk restingHealth spanText
-    complianceTables controlAddress describeFault describeOrigin doorPath environmentName
-    formatSettingValue givenName isAgentHome keepHeapRoomy keyFileName knownName listenForDoor
-    localControl meshKeyPath nearestName openHome openMeshKey parseJson parseMeshKey parseToml
-    parseYaml progressTopic readConfigurationFile readPolicyFile registerBytes rulesOf runningUserHome
-    saveMeshKey serveControl servePrivately settingRows settingsTable shareProgress takeUserHome
-    wantsColour`),
 }
 
 const marks: Readonly<Record<string, EntryMark>> = {
   myelin: main,
-  'myelin/node': { ...main, about: 'the same as `myelin`' },
   'myelin/identity': {
     stability: 'stable',
-    about:
-      'agent ids, keys and the trust store ([introduction](../../packages/identity/README.md))',
+    about: 'agent ids, keys and the trust store',
     stable: names(`AgentId AgentKeys IdentityError IdentityErrorCode TrustEntry TrustStore
       loadAgentKeys parseAgentId saveAgentKeys`),
-    internal: names(`BatchClaim BatchedEnvelope EnvelopeSigner SealedMail SealedMailFault
-      SealedMailHead VerifiedBatches batchEnvelopesMax batchLeaf claimOfBatch decodeTokenText
-      encodeTokenText inspectSealedMail openEnvelope openHomeKey openOrMake openSealedMail sealBatch
-      sealEnvelope sealHome sealMail signEnvelope splitBatched verifyEnvelope verifyEnvelopeApart`),
   },
   'myelin/fabric': {
-    ...experimental(
-      'the types of messages and mail, the task coordinator, and what they are built of',
-    ),
+    ...experimental('the types of messages and mail'),
     stable:
       names(`AgentMail AgentSessions AgentStats AgentTopics AnswerOf FabricError FabricErrorCode
       Handler InboxMail MailSendOptions PayloadOf PeerEvent PeerInfo PeerTarget Publication
       PublicationHandler Receipt Received Refusal SendOptions Subscription reply`),
   },
   'myelin/base': {
-    ...experimental('errors, results, bytes, and the interfaces for clock, log and store'),
+    ...experimental('errors, results, text, and the interfaces for clock, log and store'),
     stable: names('ErrorKind MyelinError Result utf8Decode utf8Encode'),
   },
   'myelin/base/system': experimental('the clock, random numbers and files of the system'),
@@ -78,68 +59,41 @@ const marks: Readonly<Record<string, EntryMark>> = {
     '[vaults in pages and apps](../guides/web-pages.md#groups-and-vaults)',
   ),
   'myelin/compliance': experimental('compliance tests for your own transports and stores'),
-  'myelin/engines': experimental(
-    '[brokers](../guides/relays-and-brokers.md) that keep encrypted mail',
-  ),
-  'myelin/gateway': experimental('the neural network protocol, and metrics over HTTP'),
   'myelin/gateway/a2a': experimental('the [Agent2Agent protocol](../guides/a2a.md)'),
   'myelin/gateway/bridges': experimental('[bridges](../guides/bridges.md) to HTTP, MQTT and NATS'),
   'myelin/groups': experimental('[encrypted groups](../guides/encrypted-groups.md)'),
   'myelin/guard': experimental('[roles, permissions and access tokens](../guides/permissions.md)'),
   'myelin/guard/audit': experimental('the [audit log](../operations/audit-log.md)'),
-  'myelin/guard/cedar': experimental('policies in Cedar'),
   'myelin/histories': experimental('a checker for linearizability'),
   'myelin/identity/x509': experimental('[X.509 certificates](../guides/certificates.md)'),
   'myelin/attestation': experimental('[evidence of trusted hardware](../guides/attestation.md)'),
   'myelin/inference': experimental('[encrypted inference](../guides/encrypted-inference.md)'),
-  'myelin/keystore': experimental('[key storage](../operations/key-storage.md) outside of files'),
   'myelin/keystore/pkcs11': experimental('signing keys in a PKCS#11 token'),
   'myelin/keystore/tpm': experimental('signing keys in a TPM'),
   'myelin/keystore/vault': experimental('signing keys in HashiCorp Vault or OpenBao'),
-  'myelin/learning': experimental(
-    'federated learning ([introduction](../../features/learning/README.md))',
-  ),
+  'myelin/learning': experimental('federated learning'),
   'myelin/libp2p': experimental("[libp2p](../guides/libp2p.md) nodes under an agent's key"),
   'myelin/lint': experimental('the [linter](../guides/lint.md) of settings and agents'),
   'myelin/node/audit': experimental('the audit log in SQLite'),
-  'myelin/node/claims': experimental('proofs of [claims](../guides/claims.md)'),
   'myelin/node/faces': experimental('adapters that give an agent other interfaces'),
   'myelin/node/jobs': experimental(
     'proofs of the results of [jobs](../guides/jobs.md), and jobs for tests',
   ),
-  'myelin/privacy': experimental('onion routing, onion services, the mixnet and HTTPS camouflage'),
-  'myelin/privacy/betanet': experimental('the rules of Betanet, which agents do not use'),
-  'myelin/privacy/sphinx': experimental(
-    'Sphinx packets of other networks, which agents do not use',
+  'myelin/simulation': experimental(
+    'agents on a [simulated clock and network](../../examples/phones/README.md)',
   ),
   'myelin/tables': experimental('[tables](table-files.md), and models that are trained on them'),
-  'myelin/transport': experimental(
-    'transports, and the interface for your own ([introduction](../../packages/transport/README.md))',
-  ),
+  'myelin/transport': experimental('transports, and the interface for your own'),
   'myelin/vault': experimental('[vaults](../guides/crdt-vaults.md), the CRDT store'),
   'myelin/vault/documents': experimental(
     '[lists and texts that merge](../guides/vault-documents.md)',
   ),
-  'myelin/consensus': internal('the protocol cores of Raft, PBFT and the DAG'),
-  'myelin/crypto': experimental(
-    'ciphers, Noise and post-quantum keys ([introduction](../../packages/crypto/README.md))',
-  ),
-  'myelin/crypto/vrf': internal('a verifiable random function'),
+  'myelin/crypto': experimental('ciphers and secret memory'),
   'myelin/devices': experimental('[training on devices](../guides/training-on-devices.md)'),
   'myelin/dtn': experimental('Bundle Protocol 7 and BitChat, without an agent'),
-  'myelin/groups/protocol': internal('the protocol core of groups'),
-  'myelin/mesh': experimental('membership, discovery and signed lists of members'),
-  'myelin/node/dtn': internal("the daemon's bundle node"),
-  'myelin/node/mailbox': internal("the daemon's mail store"),
-  'myelin/privacy/tls': internal('the TLS client for HTTPS camouflage'),
-  'myelin/session': internal(
-    'secure sessions over a byte stream ([introduction](../../packages/session/README.md))',
-  ),
-  'myelin/transport/browser': internal('the WebSocket client of web pages'),
+  'myelin/mesh': experimental('discovery, and signed lists of members'),
   'myelin/wire': {
-    ...experimental(
-      'packets, compression and codecs ([introduction](../../packages/wire/README.md))',
-    ),
+    ...experimental('message types and codecs'),
     stable: names('jsonType JsonTypeOptions MessageType schemaType'),
   },
 }
@@ -161,18 +115,11 @@ export function markOf(entry: string): EntryMark {
 }
 
 export function stabilityOf(entry: string, name: string): Stability {
-  const mark = markOf(entry)
-  if (mark.stable?.includes(name)) return 'stable'
-  if (mark.internal?.includes(name)) return 'internal'
-  return mark.stability === 'stable' ? 'experimental' : mark.stability
+  return markOf(entry).stable?.includes(name) ? 'stable' : 'experimental'
 }
 
 function experimental(about: string): EntryMark {
   return { stability: 'experimental', about }
-}
-
-function internal(about: string): EntryMark {
-  return { stability: 'internal', about }
 }
 
 function names(text: string): string[] {

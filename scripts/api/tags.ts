@@ -2,7 +2,7 @@
 // happens after the compiler has run, so `@internal` strips nothing.
 
 import type { Declaration } from './declarations.ts'
-import { basesOf, isDeprecated, membersOf } from './members.ts'
+import { basesOf, membersOf } from './members.ts'
 import { keywordsOf, type Outline } from './outline.ts'
 import { promises, type Stability, stableMembers } from './stability.ts'
 
@@ -63,7 +63,6 @@ export class StabilityTags {
     return lines.join('\n')
   }
 
-  /** Bases that hold only deprecated members are left out: their successors have the marks. */
   #withBases(declaration: Declaration): Declaration[] {
     const { module, statements } = declaration
     const { modules } = this.#outline
@@ -71,10 +70,7 @@ export class StabilityTags {
       .flatMap(({ text }) => basesOf(keywordsOf(text).replace(/ \{.*/s, '')))
       .flatMap((base) => modules.named(module, base.replace(/<.*/, '')) ?? [])
       .flatMap((base) => this.#withBases(base))
-    const isCurrent = statements.some(
-      (one) => !isDeprecated(one) && membersOf(modules, module, one)?.length,
-    )
-    return isCurrent ? [declaration, ...bases] : bases
+    return [declaration, ...bases]
   }
 }
 

@@ -10,12 +10,10 @@ const code = (names: readonly string[]): string => names.map((name) => `\`${name
 export function stabilityTables(root: string): string {
   const entries = entryPoints(root).map(({ name }) => ({ name, ...markOf(name) }))
   const sorted = levels.flatMap((level) => entries.filter(({ stability }) => stability === level))
-  const distinct = sorted.filter(({ name }) => name !== 'myelin/node')
-  const named = (level: 'stable' | 'internal'): string[][] =>
-    distinct.flatMap((one) => (one[level] ? [[code([one.name]), code(one[level])]] : []))
+  const stable = sorted.flatMap((one) => (one.stable ? [[code([one.name]), code(one.stable)]] : []))
   const parts = [
     '## Stable names',
-    table(['Entry point', 'Names'], named('stable')),
+    table(['Entry point', 'Names'], stable),
     'Of the following types, only these members are stable:',
     table(
       ['Type', 'Members'],
@@ -30,14 +28,11 @@ export function stabilityTables(root: string): string {
         .map(({ title, stability, names }) => [title, stability, code(names)]),
     ),
     '## Entry points',
-    'In a stable entry point, the [stable names](#stable-names) are stable, and the others are experimental or [internal](#internal-names).',
+    'In a stable entry point, the [stable names](#stable-names) are stable, and the others are experimental.',
     table(
       ['Entry point', 'Stability', 'Contents'],
       sorted.map(({ name, stability, about }) => [code([name]), stability, about]),
     ),
-    '## Internal names',
-    'These names of stable entry points are internal:',
-    table(['Entry point', 'Names'], named('internal')),
   ]
   return `${parts.join('\n\n')}\n`
 }
@@ -45,9 +40,9 @@ export function stabilityTables(root: string): string {
 /** A promise about a name that is not there is a slip of the pen, or a broken promise. */
 export function* checkMarkedNames(root: string): Generator<string> {
   for (const { name: entry, source } of entryPoints(root)) {
-    const { stable = [], internal = [] } = markOf(entry)
+    const { stable = [] } = markOf(entry)
     const exported = new Set(exportedNames(join(root, source)).map(({ name }) => name))
-    for (const name of [...stable, ...internal].filter((one) => !exported.has(one)))
+    for (const name of stable.filter((one) => !exported.has(one)))
       yield `scripts/api/stability.ts marks ${name}, which ${entry} does not export`
   }
 }

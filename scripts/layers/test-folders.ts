@@ -1,4 +1,4 @@
-// Keeps each `test` folder to its own package, and the fixtures out of the product. Pure.
+// Keeps each `test` folder to its own package, the fixtures out of the product, and private packages out of examples. Pure.
 
 import { posix } from 'node:path'
 
@@ -6,6 +6,7 @@ const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 /** Captures the owner. `scripts/test` is left out: it holds the runner, which others may use. */
 const testFolder = /^((?:packages|features|integrations|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
 const productFolder = /^(?:packages|features|integrations|apps|lab)\/[^/]+\/src\//
+const example = /^examples\/.*(?<!\.test\.ts)$/
 
 /** `sources` has the text of each file by its path from the root of the repository. */
 export function* testFolderFaults(sources: ReadonlyMap<string, string>): Generator<string> {
@@ -13,6 +14,8 @@ export function* testFolderFaults(sources: ReadonlyMap<string, string>): Generat
     for (const [, named = ''] of source.matchAll(imports)) {
       if (named.startsWith('@myelin/fixtures') && productFolder.test(path))
         yield `${path} imports ${named}, which is not shipped`
+      if (named.startsWith('@myelin/') && example.test(path))
+        yield `${path} imports ${named}, so nobody can copy it; import from "myelin"`
       if (!named.startsWith('.')) continue
       const [, owner] = testFolder.exec(posix.join(posix.dirname(path), named)) ?? []
       if (owner !== undefined && !path.startsWith(owner))

@@ -15,10 +15,3 @@ export function packagePath(
   const folder = libraryFolders.find((one) => existsSync(join(root, one, name, 'package.json')))
   return `${folder ?? 'packages'}/${path}`
 }
-
-/** The entries in `exports` of a workspace that are built. A pattern leads to aliases, which are not. */
-export function builtEntries<Places>(
-  exports: Readonly<Record<string, Places>>,
-): [string, Places][] {
-  return Object.entries(exports).filter(([key]) => !key.includes('*'))
-}

@@ -25,3 +25,9 @@ test('the product must not import the fixtures', () => {
   const source = "import { until } from '@myelin/fixtures/duties'"
   assert.match(faultsOf('packages/one/src/a.ts', source), /not shipped/)
 })
+
+test('an example imports no private package, but its test may', () => {
+  const source = "import { createAgent } from '@myelin/node'"
+  assert.match(faultsOf('examples/fog/city.ts', source), /nobody can copy it/)
+  assert.equal(faultsOf('examples/fog/fog.test.ts', source), '')
+})

@@ -14,10 +14,9 @@ const compiler = resolve(import.meta.dirname, '../../../node_modules/typescript/
 const hovered: Readonly<Record<string, RegExp>> = {
   'myelin.createAgent()': /@stable.*It keeps working/s,
   'myelin.startDaemon': /@experimental.*is not settled/s,
-  'myelin.parseToml': /@internal.*for Myelin itself/s,
   'agent.network.onion': /node_modules\/myelin\/docs\/guides\/[\w-]+\.md.*@experimental/s,
   'agent.request': /^(?!.*@experimental).*request/s,
-  'privacy.callHop': /@experimental/,
+  'tables.openTable': /@experimental/,
 }
 
 /** The links of every page, and the pages that comments cite, lead to a file and a heading in the package. */
@@ -57,7 +56,7 @@ export function checkInstalledLinks(folder: string): void {
 export async function checkHovers(folder: string): Promise<void> {
   const head = [
     "import * as myelin from 'myelin'",
-    "import * as privacy from 'myelin/privacy'",
+    "import * as tables from 'myelin/tables'",
     'declare const agent: myelin.NodeAgent',
   ]
   const lines = [...head, ...Object.keys(hovered)]

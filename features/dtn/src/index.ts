@@ -1,22 +1,6 @@
 /**
  * Bundles that wait for a connection: Bundle Protocol 7 (RFC 9171) with its security blocks (RFC
  * 9172, 9173).
- *
- * ```ts
- * import { utf8Encode } from 'myelin/base'
- * import { createBundle, decodeBundle, encodeBundle, payloadOf } from 'myelin/dtn'
- *
- * const bundle = createBundle({
- *   source: 'dtn://rover/mail',
- *   destination: 'dtn://gate/mail',
- *   created: { timeMs: 850_000_000_000, sequence: 0 },
- *   lifetimeMs: 86_400_000,
- *   payload: utf8Encode('all well'),
- * })
- * const decoded = decodeBundle(encodeBundle(bundle))
- * if (decoded.ok) console.log(new TextDecoder().decode(payloadOf(decoded.value).data))
- * // prints: all well
- * ```
  */
 
 export type { CborFault, Uint } from '@myelin/wire/cbor'

@@ -1,25 +1,6 @@
 /**
  * Groups of agents with Messaging Layer Security (RFC 9420): end-to-end encrypted, without a
  * moderator, and post-quantum by default.
- *
- * ```ts
- * import { silentLogger } from 'myelin/base'
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import { Groups, memoryGroupStore } from 'myelin/groups'
- * import { AgentKeys } from 'myelin/identity'
- *
- * await using groups = await Groups.open({
- *   self: AgentKeys.generate(systemRandom),
- *   store: memoryGroupStore(),
- *   post: async (to, frame) => console.log(to, frame.length),
- *   clock: systemClock,
- *   random: systemRandom,
- *   logger: silentLogger,
- * })
- * const group = await groups.create('night shift')
- * await group.send('note', new TextEncoder().encode('all quiet'))
- * console.log(group.name, group.members.length) // prints: night shift 1
- * ```
  */
 
 export type { Charter, CreateGroupOptions } from './epochs/charter.ts'

@@ -1,25 +1,6 @@
 /**
  * Federated training for a swarm: digits to learn, a neural network, tasks for workers, and the
  * average of their updates.
- *
- * ```ts
- * import { defaultPlan, firstNetwork, loadShard, planRound, runTask } from 'myelin/learning'
- * import { evaluate, networkFromWeights, testDigits, weightAverage } from 'myelin/learning'
- *
- * const plan = { ...defaultPlan, rounds: 2, examples: 1_000 }
- * let network = firstNetwork(plan)
- * for (let round = 0; round < plan.rounds; round += 1) {
- *   const average = weightAverage({ length: network.weights.length, examplesMax: plan.examples })
- *   for (const task of planRound(plan, round)) {
- *     const work = runTask(task, network.weights, loadShard(task))
- *     let step = work.next()
- *     while (step.done !== true) step = work.next()
- *     average.add(step.value.update)
- *   }
- *   network = networkFromWeights(plan.shape, average.finish())
- * }
- * console.log(evaluate(network, testDigits(plan)).accuracy > 0.5) // prints: true
- * ```
  */
 
 export {

@@ -5,10 +5,10 @@
  * ```ts
  * // Needs: the package @nats-io/transport-node
  * // Needs: a NATS server with JetStream
- * import { silentLogger } from 'myelin/base'
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import { openEngine } from 'myelin/engines'
- * import { AgentKeys } from 'myelin/identity'
+ * import { silentLogger } from '@myelin/base'
+ * import { systemClock, systemRandom } from '@myelin/base/system'
+ * import { openEngine } from '@myelin/engines'
+ * import { AgentKeys } from '@myelin/identity'
  *
  * const url = 'nats://127.0.0.1:4222'
  * await using engine = await openEngine({ url, clock: systemClock, logger: silentLogger })

@@ -4,7 +4,7 @@
  *
  * ```ts
  * // Fragment: an agent supplies the options. docs/reference/neural-network-protocol.md has a program.
- * import { type NnpEndpointOptions, nnpEndpoint } from 'myelin/gateway'
+ * import { type NnpEndpointOptions, nnpEndpoint } from '@myelin/gateway'
  *
  * declare const options: NnpEndpointOptions
  *

@@ -1,20 +1,6 @@
 /**
  * Runs agents on libp2p, which brings peers across networks and behind NATs, the DHT, relays, and
  * connections to other libp2p programs.
- *
- * ```ts
- * // Needs: the package libp2p and its modules
- * import { systemClock as clock, systemRandom as random } from 'myelin/base/system'
- * import { AgentKeys } from 'myelin/identity'
- * import { openP2PNode } from 'myelin/libp2p'
- *
- * const listenAddresses = ['/ip4/127.0.0.1/tcp/0']
- * const open = () => openP2PNode({ keys: AgentKeys.generate(random), clock, random }, { listenAddresses })
- * await using alice = await open()
- * await using bob = await open()
- * const peer = await alice.dial(bob.addresses[0] ?? '')
- * console.log(peer.peer === bob.agent, peer.encryption) // prints: true /noise-mlkem768-hfs/0.1.0
- * ```
  */
 
 import { loadLibp2p } from './errors.ts'

@@ -1,26 +1,11 @@
 // The published names of `myelin/attestation`.
 
 export {
-  AttestationError,
-  type AttestationErrorCode,
-  type Attested,
   type Attester,
   type AttesterOptions,
-  challengeTpm,
-  type Endorsement,
   type Evidence,
-  type EvidenceDemand,
-  type EvidenceFault,
-  type EvidenceKind,
   type EvidencePolicy,
-  type EvidenceRefusal,
-  type EvidenceSource,
   type EvidenceVerdict,
-  evidenceKinds,
   machineAttester,
-  replayEventLog,
-  type TpmChallenge,
   verifyEvidence,
-  type Weakness,
-  weaknesses,
 } from '@myelin/attestation'

@@ -1,24 +1,3 @@
 // The published names of `myelin/base/system`.
 
-export {
-  databaseSyncPragmas,
-  fileNameFault,
-  fileStore,
-  garbageCollector,
-  isProcessRunning,
-  loadNodeFfi,
-  makeDatabaseFile,
-  memoryStore,
-  type NodeFfi,
-  nodeHttp,
-  noteReceived,
-  processStart,
-  renameFile,
-  startThread,
-  syncDirectory,
-  systemClock,
-  systemRandom,
-  timeoutSignal,
-  writeFileAtomic,
-  writeFileOnce,
-} from '@myelin/base/system'
+export { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'

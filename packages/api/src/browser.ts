@@ -1,7 +1,7 @@
 // The published names of `myelin/browser`.
 
 export {
-  BrowserAgent,
+  type BrowserAgent,
   BrowserError,
   type BrowserErrorCode,
   type CreateAgentOptions,

@@ -7,10 +7,8 @@ export {
   type DatagramSubject,
   datagramTransportCompliance,
   type KeyProviderComplianceOptions,
-  type KeyProviderSubject,
   keyProviderCompliance,
   type RegisterTest,
-  type SigningKeySubject,
   type StreamSubject,
   streamTransportCompliance,
 } from '@myelin/testkit/compliance'

@@ -2,7 +2,6 @@
 
 export {
   type Embedded,
-  type EmbeddedErrorCode,
   embed,
   type Host,
   type HostFile,

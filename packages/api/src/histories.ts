@@ -3,10 +3,8 @@
 export {
   type CasRegisterCall,
   type CheckOptions,
-  type Contradiction,
   casRegister,
   checkHistory,
-  checkStepsMax,
   drawHistory,
   type HistoryVerdict,
   type KeyValueCall,

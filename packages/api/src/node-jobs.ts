@@ -13,10 +13,4 @@
  * ```
  */
 
-export {
-  createTestJob,
-  type ProofFault,
-  type ProvenResult,
-  replayJob,
-  verifyJobResult,
-} from '@myelin/jobs'
+export { createTestJob, type ProvenResult, replayJob, verifyJobResult } from '@myelin/jobs'

@@ -1,38 +1,5 @@
 /**
  * A certificate authority that issues, renews and revokes the certificates of agents.
- *
- * ```ts
- * import { CertificateAuthority } from 'myelin/authority'
- * import { memoryStore, systemRandom } from 'myelin/base/system'
- * import { fileKeys, MemoryKey } from 'myelin/identity'
- * import { certificateProfiles } from 'myelin/identity/x509'
- *
- * const keys = fileKeys({ store: memoryStore(), passphrase: undefined, random: systemRandom })
- * using authority = await CertificateAuthority.open({ path: ':memory:', keys })
- * const common = { algorithm: 'ml-dsa-65', capabilities: 0xff, policy: {} } as const
- * await authority.createIssuer('root', {
- *   ...common,
- *   profile: 'root',
- *   subject: { commonName: 'Example Root' },
- *   lifetimeMs: certificateProfiles.root.lifetimeMs,
- * })
- * await authority.createIssuer('europe', {
- *   ...common,
- *   profile: 'intermediate',
- *   parent: 'root',
- *   subject: { commonName: 'Example Europe' },
- *   lifetimeMs: certificateProfiles.intermediate.lifetimeMs,
- * })
- * const issued = await authority.issue({
- *   profile: 'agent',
- *   subject: { commonName: 'lab-7' },
- *   publicKey: MemoryKey.generate('ed25519').publicKey,
- *   capabilities: 0x07,
- * })
- * if (!issued.ok) throw new Error(issued.fault)
- * await authority.revoke(issued.value.certificate.serialNumber, 'keyCompromise')
- * console.log(authority.issuers.all().map(({ label }) => label)) // prints: [ 'root-1', 'europe-1' ]
- * ```
  */
 
 export { attestationOf, type CertifiedAttestation } from './attested/attestation-extension.ts'

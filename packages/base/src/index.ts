@@ -1,14 +1,5 @@
 /**
  * The foundation of all packages of Myelin: bytes, results, errors, ports, queues and deadlines.
- *
- * ```ts
- * import { ByteReader, ByteWriter } from 'myelin/base'
- *
- * const bytes = new ByteWriter().u8(1).bytes16(new Uint8Array([7, 8])).finish()
- * const reader = new ByteReader(bytes)
- * console.log(reader.u8(), reader.bytes16(), reader.isComplete)
- * // prints: 1 Uint8Array(2) [ 7, 8 ] true
- * ```
  */
 
 export { AsyncQueue } from './async-queue.ts'

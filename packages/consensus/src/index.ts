@@ -2,7 +2,7 @@
  * Agreement between agents: Raft for nodes that crash, PBFT for nodes that lie.
  *
  * ```ts
- * import { membershipOf, RaftNode } from 'myelin/consensus'
+ * import { membershipOf, RaftNode } from '@myelin/consensus'
  *
  * const snapshot = { term: 1, index: 1, members: membershipOf(['a']) }
  * const hardState = { term: 1, vote: undefined, commit: 1 }

@@ -1,32 +1,6 @@
 /**
  * The cryptography of Myelin: AEAD, key agreement, signatures, KEM, hashes, secret memory, and the
  * Noise framework with hybrid forward secrecy.
- *
- * ```ts
- * import { systemRandom } from 'myelin/base/system'
- * import { HandshakeState, X25519KeyPair } from 'myelin/crypto'
- *
- * const protocolName = 'Noise_XKhfs_25519+MLKEM768_ChaChaPoly_SHA256'
- * const prologue = new TextEncoder().encode('example')
- * const bobStatic = X25519KeyPair.generate(systemRandom)
- * const common = { protocolName, prologue, random: systemRandom }
- * const alice = new HandshakeState({
- *   ...common,
- *   initiator: true,
- *   s: X25519KeyPair.generate(systemRandom),
- *   rs: bobStatic.publicKey,
- * })
- * const bob = new HandshakeState({ ...common, initiator: false, s: bobStatic })
- *
- * const none = new Uint8Array(0)
- * bob.readMessage(alice.writeMessage(none))
- * alice.readMessage(bob.writeMessage(none))
- * bob.readMessage(alice.writeMessage(none))
- * using send = alice.split().send
- * using receive = bob.split().receive
- * console.log(receive.decryptWithAd(none, send.encryptWithAd(none, new Uint8Array([1, 2, 3]))))
- * // prints: Uint8Array(3) [ 1, 2, 3 ]
- * ```
  */
 export {
   type Aead,

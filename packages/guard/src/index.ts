@@ -1,18 +1,5 @@
 /**
  * Permissions for message types by role, rate limits, and a log of every refusal.
- *
- * ```ts
- * import { silentLogger } from 'myelin/base'
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import { Guard, SecurityLog } from 'myelin/guard'
- * import { AgentKeys } from 'myelin/identity'
- *
- * const log = new SecurityLog(systemClock, silentLogger)
- * const guard = new Guard({ clock: systemClock, log })
- * const gate = guard.gate(AgentKeys.generate(systemRandom).agent, { roles: ['worker'] })
- * console.log(gate.incoming('neural-update', 1024), gate.incoming('task-assignment', 1024))
- * // prints: allowed forbidden
- * ```
  */
 
 export { Allowance, type Excess, type Rates } from './allowance.ts'

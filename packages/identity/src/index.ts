@@ -1,19 +1,5 @@
 /**
  * The identity of agents, and the agents that they trust.
- *
- * ```ts
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import { AgentKeys, createPeerRecord, decodePeerRecord } from 'myelin/identity'
- *
- * const keys = AgentKeys.generate(systemRandom)
- * const record = createPeerRecord(keys, {
- *   sequence: 1,
- *   nowMs: systemClock.wallMs(),
- *   staticKey: keys.staticKey.publicKey,
- *   addresses: ['/ip4/127.0.0.1/tcp/4001'],
- * })
- * console.log(keys.agent, decodePeerRecord(record.encoded).ok) // prints: 12D3KooW… true
- * ```
  */
 export {
   type AgentId,

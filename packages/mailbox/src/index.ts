@@ -1,4 +1,4 @@
-/** Keeps the mail of an agent on disk. Programs get it as `myelin/node/mailbox`. */
+/** Keeps the mail of an agent on disk. */
 
 export { LastingMailStore } from './lasting-mail-store.ts'
 export { countMail } from './mail-count.ts'

@@ -1,13 +1,6 @@
 /**
  * Where agents are and how they reach each other: discovery, membership, topologies and messages to
  * many.
- *
- * ```ts
- * import { fitsName } from 'myelin/mesh'
- *
- * console.log(fitsName('acme/east/*', 'acme/east/worker-7')) // prints: true
- * console.log(fitsName('acme/east/*', 'acme/west/worker-1')) // prints: false
- * ```
  */
 
 export { type Balance, balances } from './balances.ts'

@@ -3,10 +3,10 @@
  * messages, requests and streams with flow control.
  *
  * ```ts
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import { AgentKeys, createPeerRecord } from 'myelin/identity'
- * import { acceptSession, dialSession, sessionEnvironment, type SessionHandlers } from 'myelin/session'
- * import { memory } from 'myelin/transport'
+ * import { systemClock, systemRandom } from '@myelin/base/system'
+ * import { AgentKeys, createPeerRecord } from '@myelin/identity'
+ * import { acceptSession, dialSession, sessionEnvironment, type SessionHandlers } from '@myelin/session'
+ * import { memory } from '@myelin/transport'
  *
  * const environmentOf = (keys: AgentKeys) =>
  *   sessionEnvironment({

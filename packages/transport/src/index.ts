@@ -1,23 +1,6 @@
 /**
  * Byte streams and datagrams between agents: the ports `StreamTransport` and `DatagramTransport`,
  * and their implementations.
- *
- * ```ts
- * import { memory, tcp, transports } from 'myelin/transport'
- *
- * const transport = transports([tcp(), memory()])
- * const stranger = { drain: () => {}, end: () => {}, closed: () => {} }
- * await using listener = await transport.listen('/ip4/127.0.0.1/tcp/0', (stream) => {
- *   stream.attach({ ...stranger, data: (chunk) => stream.write(chunk), end: () => stream.end() })
- * })
- * const stream = await transport.dial(listener.addresses[0] ?? '')
- * const closed = new Promise<void>((resolve) => {
- *   stream.attach({ ...stranger, data: (chunk) => console.log(chunk.length), closed: () => resolve() })
- * })
- * stream.write(new TextEncoder().encode('hello'))
- * stream.end()
- * await closed // prints: 5
- * ```
  */
 export {
   type Address,

@@ -1,17 +1,6 @@
 /**
  * Encoding and decoding for everything that agents send: packets, varints, compression,
  * MessagePack, signed envelopes and message types. This package uses no clock, socket or disk.
- *
- * ```ts
- * import { encodePacket, PacketDecoder, packetFlags } from 'myelin/wire'
- *
- * const decoder = new PacketDecoder()
- * const bytes = encodePacket(packetFlags.none, new Uint8Array([104, 105]))
- * const fault = decoder.push(bytes, {
- *   packet: (flags, header, payload) => console.log(flags, header.length, payload.length), // prints: 0 10 2
- * })
- * if (fault !== undefined) console.log(`close the connection: ${fault}`)
- * ```
  */
 
 export type { Check, Schema } from '@myelin/base/check'

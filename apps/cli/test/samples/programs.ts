@@ -89,7 +89,10 @@ function save(sample: Sample, { folder }: Terminal): string[] {
   const code = '\n'.repeat(sample.line) + sample.code
   // Each process would load the module that strips types again. Under a name of its own, a sample is run as it is.
   const isStripped = sample.tag === 'ts' && sample.file === undefined
-  writeFileSync(join(folder, name), isStripped ? stripTypes(code) : code)
+  const text = isStripped ? stripTypes(code) : code
+  const inCheckout = text.replace(/(?<=from ')@myelin\/[^']+/g, (one) => import.meta.resolve(one))
+  writeFileSync(join(folder, name), inCheckout)
+  if (inCheckout !== text) return [...nodeWords, '--conditions=@myelin/source', name]
   if (sample.tag !== 'python') return [...nodeWords, name]
   return sample.isFragment ? [python, '-c', importsScript, name] : [python, name]
 }

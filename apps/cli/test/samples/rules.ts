@@ -4,27 +4,19 @@ import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { type Block, root } from '@myelin/fixtures/samples/pages'
 import { isRun, type Sample } from '@myelin/fixtures/samples/sample'
-import { mainModuleOf } from '../../../../scripts/api/entry-points.ts'
-import { builtEntries } from '../../../../scripts/layers/workspaces.ts'
 import { isKnownNeed } from './needs.ts'
 import { scriptOf } from './script.ts'
 
 interface Manifest {
   readonly name: string
-  readonly exports: Readonly<Record<string, { '@myelin/source': string; types: string }>>
-}
-
-/** An entry of a workspace, such as `@myelin/guard/audit`. */
-export interface Entry {
-  readonly isShipped: boolean
-  /** Where its declarations lie in the repository, once it is built. */
-  readonly types: string
+  readonly exports: Readonly<Record<string, { readonly types: string }>>
 }
 
 const dataTags = ['', 'dockerfile', 'ini', 'json', 'mermaid', 'nginx', 'sh', 'text', 'toml']
 const { exports: shipped } = readManifest('package.json')
 
-export const entries: ReadonlyMap<string, Entry> = readEntries()
+/** Where the declarations of each entry of a workspace lie once it is built, by names such as `@myelin/guard/audit`. */
+export const entries: ReadonlyMap<string, string> = readEntries()
 
 /** A block that is no sample must not hide one. */
 export function* faultsOfBlock({ tag, code }: Block): Generator<string> {
@@ -58,15 +50,13 @@ function* faultsOfMarkers(sample: Sample): Generator<string> {
   if (sample.isFragment && sample.output.length > 0) yield 'no test sees what a fragment prints'
 }
 
-/** Only a fragment about an entry that the package lacks, in that workspace, uses the names of the repository. */
-function* faultsOfImports({ page, isFragment }: Sample, code: string): Generator<string> {
+/** Only the pages of a workspace, which are for contributors, use the names of the repository. */
+function* faultsOfImports({ page }: Sample, code: string): Generator<string> {
   const found = code.matchAll(/\b(?:from|import)\s*\(?['"](@?myelin\b[^'"]*)['"]/g)
   const names = [...found].map(([, name = '']) => name)
   if (names.length === 0) yield 'the sample imports nothing of "myelin"'
   const isInternal =
-    isFragment &&
-    /^(?:packages|features|integrations)\//.test(page) &&
-    names.some((name) => entries.get(name)?.isShipped === false)
+    /^(?:packages|features|integrations)\//.test(page) && names.some((name) => entries.has(name))
   for (const name of names)
     if (!(isInternal ? entries.has(name) : Object.hasOwn(shipped, name.replace(/^myelin/, '.'))))
       yield `the package "myelin" has no entry "${name}"`
@@ -87,18 +77,12 @@ function* faultsOfFunctions(code: string): Generator<string> {
   }
 }
 
-function readEntries(): Map<string, Entry> {
-  const published = Object.values(shipped).map((places) =>
-    mainModuleOf(join(root, places['@myelin/source'])),
-  )
-  const found = new Map<string, Entry>()
+function readEntries(): Map<string, string> {
+  const found = new Map<string, string>()
   for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
     const { name, exports } = readManifest(path)
-    for (const [key, places] of builtEntries(exports))
-      found.set(posix.join(name, key), {
-        isShipped: published.includes(posix.join(name, key)),
-        types: posix.join(dirname(path), places.types),
-      })
+    for (const [key, places] of Object.entries(exports))
+      found.set(posix.join(name, key), posix.join(dirname(path), places.types))
   }
   return found
 }

@@ -23,9 +23,9 @@ const compilerOptions = {
   checkJs: true,
   skipLibCheck: true,
   noEmit: true,
-  // For the fragments about entries that are not shipped. The rules refuse these names in all other samples.
+  // For the pages of workspaces. The rules refuse these names in all other samples.
   paths: {
-    ...Object.fromEntries([...entries].map(([name, { types }]) => [name, [join(root, types)]])),
+    ...Object.fromEntries([...entries].map(([name, types]) => [name, [join(root, types)]])),
     // The samples of contracts use Zod, which a program installs itself.
     zod: [join(root, 'node_modules/zod/index.d.ts')],
     // The guide to traces imports the program's own SDK.

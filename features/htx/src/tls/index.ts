@@ -3,8 +3,8 @@
  * compare it.
  *
  * ```ts
- * import { chromiumTemplate, fillTemplate, fingerprintOf } from 'myelin/privacy/tls'
- * import { systemRandom } from 'myelin/base/system'
+ * import { systemRandom } from '@myelin/base/system'
+ * import { chromiumTemplate, fillTemplate, fingerprintOf } from '@myelin/htx/tls'
  *
  * const template = chromiumTemplate({ major: 133 })
  * const share = () => systemRandom.fill(new Uint8Array(32))

@@ -4,9 +4,9 @@
  * routers yourself.
  *
  * ```ts
- * import { systemRandom } from 'myelin/base/system'
- * import { Ed25519KeyPair } from 'myelin/crypto'
- * import { encodeAlias, judgeAlias } from 'myelin/privacy/betanet'
+ * import { systemRandom } from '@myelin/base/system'
+ * import { Ed25519KeyPair } from '@myelin/crypto'
+ * import { encodeAlias, judgeAlias } from '@myelin/privacy/betanet'
  *
  * using key = Ed25519KeyPair.generate(systemRandom)
  * const record = encodeAlias(key, { sequence: 1n, expiresSeconds: 4_000_000_000 })

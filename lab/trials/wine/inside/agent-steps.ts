@@ -164,10 +164,10 @@ export const agentSteps: Readonly<Record<string, Step>> = {
       await eve.run('keys', 'show', 'root')
       const path = join(eve.folder, 'held')
       writeFileSync(path, 'old')
-      const { writeFileAtomic } = await import('myelin/base/system' as string)
+      const { fileStore } = await import('myelin/base/system' as string)
       const held = await open(path)
       setTimeout(() => void held.close(), 500)
-      await writeFileAtomic(path, Buffer.from('new'))
+      await fileStore(eve.folder).put('held', Buffer.from('new'))
       assert.equal(readFileSync(path, 'utf8'), 'new')
     },
   },

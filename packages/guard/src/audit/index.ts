@@ -1,28 +1,6 @@
 /**
  * An audit log that anyone can verify offline: a Merkle tree of records, with signed checkpoints
  * and witnesses.
- *
- * ```ts
- * import { systemClock, systemRandom } from 'myelin/base/system'
- * import {
- *   AuditLog,
- *   authenticationRecord,
- *   encodeAuditRecord,
- *   MemoryAuditStore,
- *   noteSigner,
- *   verifyLogProof,
- * } from 'myelin/guard/audit'
- * import { AgentKeys, MemoryKey } from 'myelin/identity'
- *
- * const signer = noteSigner('note', 'example.org/agents', MemoryKey.generate('ed25519'))
- * const store = new MemoryAuditStore()
- * await using log = new AuditLog({ store, signer, clock: systemClock, random: systemRandom })
- * const peer = AgentKeys.generate(systemRandom).agent
- * const record = authenticationRecord({ event: 'peer_authenticated', peer, atMs: 0 })
- * const proof = await log.prove(await log.append(record))
- * const policy = { log: signer.key, witnesses: [], quorum: 0 }
- * console.log(verifyLogProof(proof, encodeAuditRecord(record), policy).ok) // prints: true
- * ```
  */
 
 export { type ChangedTile, type HashSource, nodesOf, TileTree, tileWidth } from '@myelin/crypto'

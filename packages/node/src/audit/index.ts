@@ -1,19 +1,5 @@
 /**
  * The audit log's disk and network: its file, its export as tiles, witnesses over HTTP.
- *
- * ```ts
- * // Fragment: it needs the folder of `myelin audit export`, and the id of that agent.
- * import { checkLog } from 'myelin/guard/audit'
- * import { agentLogKey, openLog } from 'myelin/node/audit'
- * import { parseAgentId } from 'myelin/identity'
- *
- * const agent = parseAgentId('12D3KooWA4Xop1JaT3MHxwYMkCepYsv4iPVopMXwCz5iHYdBfeSB')
- * if (agent.ok) {
- *   using log = openLog('exported-log')
- *   const policy = { log: agentLogKey(agent.value), witnesses: [], quorum: 0 }
- *   console.log(checkLog(log, { policy }).damage ?? 'the log is whole')
- * }
- * ```
  */
 import { statSync } from 'node:fs'
 import { AuditDatabase, TileFolder } from '@myelin/audit'

@@ -2,8 +2,8 @@
  * The mail of an agent on disk.
  *
  * ```ts
- * import { systemRandom } from 'myelin/base/system'
- * import { MailDatabase } from 'myelin/node/mailbox'
+ * import { systemRandom } from '@myelin/base/system'
+ * import { MailDatabase } from '@myelin/node/mailbox'
  *
  * const store = MailDatabase.open('mail.db', { random: systemRandom })
  * console.log(store.unreadTypes()) // prints: []

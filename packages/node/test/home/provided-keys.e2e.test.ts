@@ -41,9 +41,9 @@ test('an agent lives with its identity key on a token, and is the same one tomor
     await using alice = await open()
     id = alice.id
     const own = alice.addresses.map((address) => address.replace(/\/p2p\/.*/, ''))
-    assert.deepEqual(alice.record().addresses, own, 'signed before anybody can ask')
+    assert.deepEqual(alice.security.record().addresses, own, 'signed before anybody can ask')
     alice.handle('echo', ({ payload }) => payload)
-    await bob.join(await alice.issueJoinToken({ roles: ['member'] }), { roles: ['member'] })
+    await bob.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
     const { payload } = await bob.request(alice.id, 'echo', Uint8Array.of(1, 2, 3))
     assert.deepEqual(payload, Uint8Array.of(1, 2, 3))
   }
@@ -103,7 +103,7 @@ test('a copy of the home is not the agent: without its provider nothing opens th
   const { server, home, open, store } = await inTransit('heidi')
   await using _server = server
   const heidi = await open()
-  await heidi.group.create('choir')
+  await heidi.groups.create('choir')
   await heidi.close()
   const groups = { store, path: 'groups.key', passphrase: undefined, random }
   await assert.rejects(openHomeKey(groups), { code: 'IDENTITY_PASSPHRASE' })
@@ -136,8 +136,8 @@ test('a home whose static key lay open gets another one, and keeps its mail keys
   const { publicKey } = mailKeys.current
   await using again = await open()
   assert.equal(again.id, id)
-  assert.notDeepEqual(again.record().staticKey, old.publicKey)
-  assert.deepEqual(again.record().keys[0]?.publicKey, publicKey)
+  assert.notDeepEqual(again.security.record().staticKey, old.publicKey)
+  assert.deepEqual(again.security.record().keys[0]?.publicKey, publicKey)
   await assert.rejects(unsealStaticKey(AgentKeys.generate(random), file), {
     code: 'IDENTITY_PASSPHRASE',
   })
@@ -154,7 +154,7 @@ test('a static key is replaced on request, wherever the identity key is', async 
   for (const place of places) {
     const keysOf = async () => {
       await using agent = await place.open()
-      const { staticKey, keys: named } = agent.record()
+      const { staticKey, keys: named } = agent.security.record()
       return { id: agent.id, staticKey, mailKey: named[0]?.publicKey }
     }
     const before = await keysOf()

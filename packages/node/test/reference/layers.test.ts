@@ -1,4 +1,4 @@
-// Each layer of the design is there for users, under a name that the package `myelin` exports.
+// Each layer of the design has a workspace.
 // data-flow.e2e.test.ts shows them working together, and bluetooth.e2e.test.ts shows Bluetooth.
 
 import assert from 'node:assert/strict'
@@ -10,30 +10,29 @@ import { verifies } from '@myelin/testkit'
 const root = join(import.meta.dirname, '../../../..')
 
 const layers = {
-  TCP: ['./transport', 'tcp'],
-  QUIC: ['./transport', 'quic'],
-  WebSocket: ['./transport', 'websocket'],
-  mixnode: ['./privacy', 'MixNode'],
-  DTN: ['./dtn', 'BundleNode'],
-  'convergence layers': ['./node/dtn', 'BundleNetwork'],
-  'TLS of a browser': ['./privacy/tls', 'TlsClient'],
-  camouflage: ['./privacy/tls', 'chromiumTemplates'],
-  HTX: ['./privacy', 'HtxSession'],
-  Noise: ['./crypto', 'HandshakeState'],
-  receipts: ['./fabric', 'verifyReceipt'],
-  fabric: ['./fabric', 'Fabric'],
-  vault: ['./vault', 'Vault'],
-  'federated learning': ['./learning', 'FederatedSession'],
-  navigator: ['./fabric', 'scoreOf'],
-  BitChat: ['./dtn', 'BitChatMesh'],
+  TCP: ['@myelin/transport', 'tcp'],
+  QUIC: ['@myelin/transport', 'quic'],
+  WebSocket: ['@myelin/transport', 'websocket'],
+  mixnode: ['@myelin/mix', 'MixNode'],
+  DTN: ['@myelin/dtn', 'BundleNode'],
+  'convergence layers': ['@myelin/dtn/shell', 'BundleNetwork'],
+  'TLS of a browser': ['@myelin/htx/tls', 'TlsClient'],
+  camouflage: ['@myelin/htx/tls', 'chromiumTemplates'],
+  HTX: ['@myelin/htx', 'HtxSession'],
+  Noise: ['@myelin/crypto', 'HandshakeState'],
+  receipts: ['@myelin/fabric', 'verifyReceipt'],
+  fabric: ['@myelin/fabric', 'Fabric'],
+  vault: ['@myelin/vault', 'Vault'],
+  'federated learning': ['@myelin/learning', 'FederatedSession'],
+  navigator: ['@myelin/fabric', 'scoreOf'],
+  BitChat: ['@myelin/dtn', 'BitChatMesh'],
 } as const
 
-test('the package exports each layer, and the library for C has its header', async () => {
+test('each layer has its package, and the library for C has its header', async () => {
   verifies('R205')
-  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const missing: string[] = []
   for (const [layer, [entry, name]] of Object.entries(layers)) {
-    const module = await import(join(root, exports[entry]['@myelin/source']))
+    const module = await import(entry)
     if (module[name] === undefined) missing.push(layer)
   }
   assert.deepEqual(missing, [])

@@ -1,4 +1,0 @@
-// Programs inside a checkout import this entry point as `@myelin/node/claims`.
-
-// biome-ignore lint/performance/noReExportAll: the list of the entry point has the names.
-export * from '../../api/src/node-claims.ts'
