@@ -45,7 +45,7 @@ test('an agent of 0.3.0 is refused with a message that names the upgrade', {
     home: join(folder.path, 'new'),
   })
   const refusals: string[] = []
-  agent.securityLog.watch(
+  agent.security.log.watch(
     ({ kind, detail }) => kind === 'handshake-refused' && refusals.push(`${detail}`),
   )
 
@@ -67,14 +67,14 @@ test('an agent of 0.3.0 is refused with a message that names the upgrade', {
     await assert.rejects(agent.connect(addresses[0]), { code: 'SESSION_VERSION' })
     await assert.rejects(agent.request(old, 'json', 0), { message: refusal })
     let calls = 0
-    using _watch = agent.watchPeers(({ kind }) => void (kind === 'connecting' && calls++))
+    using _watch = agent.sessions.watch(({ kind }) => void (kind === 'connecting' && calls++))
     await agent.send(old, 'json', 0, { receipt: 'none' })
     await run(outdated, 'send', agent.id, 'hello', '--receipt', 'none')
     refusals.length = 0
     await setTimeout(5000)
     assert.ok(calls + refusals.length < 30, `${calls} calls, ${refusals.length} refusals`)
     assert.equal((await status()).mail.outbox, 1)
-    assert.equal(agent.mailbox.stats.outbox[0]?.messages, 1)
+    assert.equal(agent.mail.box.stats.outbox[0]?.messages, 1)
   })
 
   await t.test('by programs and commands, apart from status and down', async () => {
