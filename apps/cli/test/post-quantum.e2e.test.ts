@@ -8,7 +8,7 @@ import { after, test } from 'node:test'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { AgentKeys, saveAgentKeys } from '@myelin/identity'
-import { createAgent } from '@myelin/node'
+import { coreOf, createAgent } from '@myelin/node'
 import { runTool, skipWithoutTool, verifies } from '@myelin/testkit'
 
 const slow = { skip: skipWithoutTool('openssl-hybrid'), tags: ['slow'] }
@@ -54,7 +54,7 @@ async function certify(rootAlgorithm: string, issuerAlgorithm: string) {
       certificates: { chainFile },
       trust: [{ agent: bob.id }],
     })
-    const pin = () => bob.security.access.postQuantum.pins.get(keys.agent)
+    const pin = () => coreOf(bob).security.access.postQuantum.pins.get(keys.agent)
     return await caller.connect(bob.addresses[0] ?? '').then(
       () => (pin()?.key === postQuantumKey ? pin()?.source : 'no pin'),
       ({ code }) => code,

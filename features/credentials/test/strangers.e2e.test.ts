@@ -6,6 +6,7 @@ import { concatBytes, emptyBytes } from '@myelin/base'
 import type { Credential } from '@myelin/bbs'
 import { some, visitScene } from '@myelin/fixtures/certificates/credential-scene'
 import { AgentKeys } from '@myelin/identity'
+import { coreOf } from '@myelin/node'
 import type { Session, SessionStream } from '@myelin/session'
 import { eventually, SeededRandom, verifies } from '@myelin/testkit'
 import { dialVisit } from '../src/feature/visit.ts'
@@ -67,7 +68,11 @@ test('nothing is taken before the proof, and no more bytes than it needs', async
 test('a visitor cannot use the id of an agent whose post-quantum key is pinned', async () => {
   const { agent } = AgentKeys.generate(new SeededRandom(7))
   const host = { ...parts.host, random: new SeededRandom(7) }
-  await eva.security.access.postQuantum.pins.put({ agent, key: 'ab'.repeat(32), source: 'manual' })
+  await coreOf(eva).security.access.postQuantum.pins.put({
+    agent,
+    key: 'ab'.repeat(32),
+    source: 'manual',
+  })
   const visit = dialVisit(host, { to: eva.id, shown: 1, signal, ended: () => {} })
   await assert.rejects(
     visit.then((session) => session.request(termsType, emptyBytes)),

@@ -9,6 +9,7 @@ import { noonClock } from '@myelin/fixtures/certificates/issuing-authority'
 import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/broker-scene'
 import { pin, requires, withKey } from '@myelin/fixtures/rights/requirements'
 import { befriend } from '@myelin/fixtures/rights/scene'
+import { coreOf } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 /** Ann requires a key. Ben has one, but they have not met. */
@@ -75,7 +76,7 @@ for (const { name, skip, server } of brokers)
       await (await ben.jobs.get(job.id)).send('approval')
       await eventually(async () => (await job.status()).sleep?.messages?.includes('go'))
       clock.skipHours(2)
-      assert.equal(ann.security.access.judge.of(ben.id).isAdmitted, false)
+      assert.equal(coreOf(ann).security.access.judge.of(ben.id).isAdmitted, false)
       await job.send('go')
       assert.equal(await job.result(), ben.id)
     })

@@ -14,6 +14,7 @@ import {
   requires,
   withKey,
 } from '@myelin/fixtures/rights/requirements'
+import { coreOf } from '@myelin/node'
 import type { JobsHost } from '../src/feature/host.ts'
 import { allows, mayAnswer } from '../src/feature/rights.ts'
 
@@ -23,7 +24,7 @@ async function scene(t: TestContext, required: AgentOptions) {
   t.after(() => swarm[Symbol.asyncDispose]())
   const { agent: worker } = await swarm.agent('worker', required)
   const { agent: peer } = await swarm.agent('peer', { ...withKey, lifetimeMs: 3_600_000 })
-  const { judge } = worker.security.access
+  const { judge } = coreOf(worker).security.access
   judge.learnCredentials(peer.id, peer.security.certificates.credentials ?? assert.fail())
   const host = { fabric: worker, judge, core: judge } as unknown as JobsHost
   const approves = (wasAdmitted = false) =>

@@ -20,7 +20,7 @@ import {
   tabTo,
   withoutChromium,
 } from '@myelin/fixtures/assistants/dashboard-scene'
-import { localControl, type NodeAgent } from '@myelin/node'
+import { coreOf, localControl, type NodeAgent } from '@myelin/node'
 import { eventually, freePort } from '@myelin/testkit'
 
 const notes = ['stored', 'mcp', 'notes']
@@ -72,7 +72,7 @@ test('those that the page allows are those that get in, also after their rights 
   await agree([1, 3, 6])
   await agent.trust.add({ agent: promoted.id, roles: ['worker'], source: 'manual', addedMs: 0 })
   await agent.trust.add({ agent: named.id, roles: [], source: 'manual', addedMs: 0 })
-  await agent.security.access.shutOut(blocked.id)
+  await coreOf(agent).security.access.shutOut(blocked.id)
   await eventually(async () => (await rows(notes))['machine-2']?.[2] === 'connected')
   await eventually(async () => (await rows(notes))['machine-1']?.[2] === 'connected')
   await agree([2, 6])

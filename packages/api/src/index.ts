@@ -15,7 +15,7 @@ export { NodeError, type NodeErrorCode } from '@myelin/feature'
 export type { AgentGroups } from '@myelin/groups/feature'
 export type { JobHandler, JobState, JobStatus, RunningJob } from '@myelin/jobs'
 export {
-  AgentDiscovery,
+  type AgentDiscovery,
   type AgentFeatures,
   type AgentMesh,
   type AgentNetwork,

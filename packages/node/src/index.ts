@@ -136,7 +136,7 @@ export {
   userAgents,
 } from './daemon/user-agents.ts'
 export {
-  AgentDiscovery,
+  type AgentDiscovery,
   type DiscoverySnapshot,
 } from './discovery/agent-discovery.ts'
 export { type Door, type DoorOptions, openDoor } from './door/serve-door.ts'

@@ -7,7 +7,7 @@ import { type Logger, silentLogger } from '@myelin/base'
 import { systemRandom as random } from '@myelin/base/system'
 import { Ed25519KeyPair } from '@myelin/crypto'
 import { type AgentId, AgentKeys, agentIdOf, type EnvelopeSigner, MeshKey } from '@myelin/identity'
-import { openHome } from '@myelin/node'
+import { coreOf, openHome } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { encodeInvitation, readInvitation } from '../../src/feature/team/invitation-text.ts'
 import { signNote } from '../../src/feature/team/machine-note.ts'
@@ -122,7 +122,7 @@ test('a colleague may send what assistants need, and nothing else', slow, async 
     [laptop, pc],
     [pc, laptop],
   ] as const) {
-    const gate = at.agent.security.access.judge.gateOf(other.agent.id)
+    const gate = coreOf(at.agent).security.access.judge.gateOf(other.agent.id)
     const types = ['assistant-letter', 'data', 'vault-parcel', 'cluster-frame', 'mesh-members']
     assert.deepEqual(
       types.filter((type) => gate?.maySend(type)),

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { utf8Decode } from '@myelin/base'
 import { folderOf } from '@myelin/fixtures/folders'
+import { coreOf } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { machinesOfOwnerMax } from '../../src/limits.ts'
 import {
@@ -57,7 +58,7 @@ test(
     assert.equal(laptop.agent.trust.get(pc.agent.id), undefined)
     for (const one of [laptop, server]) await shutsOut(one, pc)
     const again = await reopen(t, server)
-    assert.ok(again.agent.security.access.isRemoved(pc.agent.id))
+    assert.ok(coreOf(again.agent).security.access.isRemoved(pc.agent.id))
     assert.equal(again.agent.trust.get(pc.agent.id), undefined)
   },
 )
@@ -82,7 +83,7 @@ test(
     await assert.rejects(pc.agent.join(token))
     await assert.rejects(pc.team.join(invitation.token))
     assert.equal(laptop.agent.trust.get(pc.agent.id), undefined)
-    assert.equal(laptop.agent.security.access.judge.of(pc.agent.id).isAdmitted, false)
+    assert.equal(coreOf(laptop.agent).security.access.judge.of(pc.agent.id).isAdmitted, false)
   },
 )
 
@@ -126,7 +127,7 @@ test('a machine that newer ones have pushed out goes with its owner', slow, asyn
   await eventually(async () => (await teamFile(laptop)).unnoted.length > 0)
   const again = await reopen(t, laptop)
   await again.human.decide(ben, false)
-  assert.ok(again.agent.security.access.isRemoved(pc.agent.id))
+  assert.ok(coreOf(again.agent).security.access.isRemoved(pc.agent.id))
 })
 
 test('nobody is invited under the fingerprint of a replaced mesh key', slow, async (t) => {
@@ -172,5 +173,7 @@ test('an operator can trust one machine of a removed colleague again', slow, asy
   )
   await laptop.agent.trust.add({ agent: pc.agent.id, roles: ['observer'] })
   const again = await reopen(t, laptop)
-  assert.deepEqual(again.agent.security.access.judge.grantOf(pc.agent.id)?.roles, ['observer'])
+  assert.deepEqual(coreOf(again.agent).security.access.judge.grantOf(pc.agent.id)?.roles, [
+    'observer',
+  ])
 })

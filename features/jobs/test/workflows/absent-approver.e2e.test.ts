@@ -8,6 +8,7 @@ import { brokerScene, nats, redis, sharedServer } from '@myelin/fixtures/jobs/br
 import { scene } from '@myelin/fixtures/jobs/job-scene'
 import { AgentKeys, MeshKey } from '@myelin/identity'
 import type { CreateAgentOptions, NodeAgent, RunningJob } from '@myelin/node'
+import { coreOf } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { isGranted } from '../../src/feature/rights.ts'
 import { asleep, hasSteps } from './cases.ts'
@@ -124,7 +125,7 @@ for (const { name, skip, url } of stores) {
 
 test('a pass counts only in its mesh, with its roles, and if it has not ended before the job', async (t) => {
   const text = newKey()
-  const { access } = (await scene(t).boot('worker', { mesh: { key: text } })).security
+  const { access } = coreOf(await scene(t).boot('worker', { mesh: { key: text } })).security
   const { agent } = AgentKeys.generate(systemRandom)
   const manages = (key: string, roles: string[], atMs: number) => {
     const opened = MeshKey.fromText(key)

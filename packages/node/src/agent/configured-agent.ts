@@ -26,7 +26,7 @@ import { restoreHealth } from '../backup/restore-todo.ts'
 import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord, settingEffects, topicRecords } from '../core.ts'
-import { AgentDiscovery } from '../discovery/agent-discovery.ts'
+import { PeerDiscovery } from '../discovery/agent-discovery.ts'
 import { NameSearch } from '../discovery/name-search.ts'
 import { FeatureRunner } from '../features/agent-features.ts'
 import { Contacts } from '../health/contacts.ts'
@@ -49,6 +49,12 @@ import { renewSessions } from './session-renewal.ts'
 import { TopicRecords } from './topic-records.ts'
 import { warnOfUnknownType } from './type-warning.ts'
 
+/** The start sets the networks that the configuration asks for. */
+type Network = { -readonly [Name in keyof OwnNetwork]: OwnNetwork[Name] } & {
+  readonly discovery: PeerDiscovery
+}
+type Security = AgentSecurity & AgentCore['security']
+
 export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMember> {
   readonly fabric: Fabric
   readonly send: Agent['send']
@@ -66,10 +72,9 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   readonly topics: AgentTopics
   readonly udp: AgentUdp
   readonly sessions: AgentSessions
-  /** The start sets the networks that the configuration asks for. */
-  readonly network: { -readonly [Name in keyof OwnNetwork]: OwnNetwork[Name] }
+  readonly network: Network
   readonly features: FeatureRunner
-  readonly security: AgentSecurity
+  readonly security: Security
   readonly metrics: Metrics
   readonly resources: AgentResources
   readonly contacts: Contacts
@@ -116,7 +121,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     )
     const { connectionsMax } = configuration.discovery
     const { trust } = home
-    const discovery = new AgentDiscovery({
+    const discovery = new PeerDiscovery({
       agent: this,
       trust,
       meshTrust,
@@ -303,7 +308,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     )
   }
 
-  #networkMembers(discovery: AgentDiscovery): OwnNetwork {
+  #networkMembers(discovery: PeerDiscovery): Network {
     const agent = this
     return {
       discovery,
@@ -325,7 +330,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     return door
   }
 
-  #securityMembers(): AgentSecurity {
+  #securityMembers(): Security {
     const { access, certificates, log, home, clock } = this.#state
     const audit = () => this.#state.audit?.log
     return {

@@ -5,7 +5,7 @@ import type { Fabric } from '@myelin/fabric'
 import type { AgentId, MeshKey } from '@myelin/identity'
 import { watchMeshKey } from '../admission/mesh-key-watch.ts'
 import type { MeshTrust } from '../admission/mesh-trust.ts'
-import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
+import type { PeerDiscovery } from '../discovery/agent-discovery.ts'
 import type { OwnRecord } from './own-record.ts'
 
 /** By then, the other agents that read the same file have the new key too. */
@@ -14,7 +14,7 @@ const reconnectMs = 1000
 interface MeshKeyParts {
   readonly meshTrust: MeshTrust | undefined
   readonly fabric: Fabric
-  readonly discovery: Pick<AgentDiscovery, 'searchAgain'>
+  readonly discovery: Pick<PeerDiscovery, 'searchAgain'>
   readonly record: OwnRecord
   readonly clock: Clock
   readonly logger: Logger

@@ -48,9 +48,9 @@ export interface AgentSecurity {
   /** The fingerprint of the ML-DSA key that it proves in sessions; undefined if it has none. */
   readonly postQuantumKey?: string | undefined
   /** The rules in force, blocked peers, and the response to alarms. */
-  readonly access: AgentAccess
+  readonly access: Pick<AgentAccess, 'guard' | 'responder'>
   /** The certificates that the agent shows, and the verifier for those of its peers. */
-  readonly certificates: AgentCertificates
+  readonly certificates: Pick<AgentCertificates, 'credentials' | 'enrol' | 'show' | 'verifier'>
   /** The roles that the policy defines. */
   readonly roles: readonly string[]
   readonly log: SecurityLog

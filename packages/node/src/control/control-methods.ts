@@ -106,7 +106,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   judge: ({ agent: written, type, from }, { agent }) => {
     const id = anyAgent(agent, written)
     if (id === undefined) throw peerFault(`no agent is called ${quoted(written)}; use its agent id`)
-    return agent.security.access.judge.explain(id, type, from)
+    return coreOf(agent).security.access.judge.explain(id, type, from)
   },
   lift: async ({ agent: written }, { agent }) => {
     const { restraints } = agent.security.access.guard
@@ -117,7 +117,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
       throw peerFault(`${quoted(written)} is not limited, quarantined or blocked; ${mend}`)
     }
     restraints.lift(restraint.agent)
-    await agent.security.access.settled()
+    await coreOf(agent).security.access.settled()
     return { restraint }
   },
   ...mailCalls,
@@ -180,7 +180,7 @@ async function enrol(
   const decoded = decodeEnrolmentToken(token)
   if (!decoded.ok)
     throw parameterFault(`the token cannot be read (${decoded.fault}); copy all of it`)
-  const { certificates } = parts.agent.security
+  const { certificates } = coreOf(parts.agent).security
   const { certificate } = await within(parts, { timeoutMs, what: 'enrolling' }, () =>
     certificates.enrol(token),
   )
@@ -267,7 +267,7 @@ async function trustAdd(
 /** A pass, a certificate or the name of an onion service may give more than the entry has. */
 function rolesOf(agent: CallParts['agent'], entry: TrustEntry): readonly string[] {
   const isOpen = entry.roles.length === 0 || (entry.source !== 'mesh' && !hasFixedRoles(entry))
-  const verdict = isOpen ? agent.security.access.judge.preview(entry.agent) : undefined
+  const verdict = isOpen ? coreOf(agent).security.access.judge.preview(entry.agent) : undefined
   return verdict?.isAdmitted ? verdict.roles : entry.roles
 }
 
@@ -280,14 +280,15 @@ async function trustPin(
   return { agent: id, ...pinOf(agent, id) }
 }
 
-function setPin({ security }: CallParts['agent'], agent: AgentId, key: string): Promise<void> {
-  const { pins } = security.access.postQuantum
+function setPin(own: CallParts['agent'], agent: AgentId, key: string): Promise<void> {
+  const { pins } = coreOf(own).security.access.postQuantum
   return key === 'none'
     ? pins.remove(agent)
     : pins.put({ agent, key: readFingerprint(key), source: 'manual' })
 }
 
-function otherPins({ security, trust }: CallParts['agent']) {
+function otherPins(own: CallParts['agent']) {
+  const { security, trust } = coreOf(own)
   const others = security.access.postQuantum.pins
     .list()
     .filter(({ agent }) => trust.get(agent) === undefined)
@@ -304,8 +305,8 @@ function otherAgent(agent: CallParts['agent'], written: string): AgentId {
   return target
 }
 
-function pinOf({ security }: CallParts['agent'], id: AgentId) {
-  const pin = security.access.postQuantum.pins.get(id)
+function pinOf(own: CallParts['agent'], id: AgentId) {
+  const pin = coreOf(own).security.access.postQuantum.pins.get(id)
   return pin && { postQuantum: { key: pin.key, source: pin.source } }
 }
 
@@ -327,10 +328,10 @@ async function trustRemove(
   const isOwnName = name !== '' && others.every((one) => knownName(agent, one.agent) !== name)
   keeper?.drop(target)
   // The removal is on disk first, so that a crash in between cannot leave the agent admitted.
-  await agent.security.access.shutOut(target)
+  await coreOf(agent).security.access.shutOut(target)
   const mail = await forgetMailFor(agent.mail.box, target)
   await agent.trust.remove(target)
-  await agent.security.access.postQuantum.pins.remove(target)
+  await coreOf(agent).security.access.postQuantum.pins.remove(target)
   await coreOf(agent).peerMemory.forget(target)
   await agent.disconnect(target)
   const { peers } = agent.configuration

@@ -17,6 +17,7 @@ import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/tr
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { coreOf } from '../core.ts'
+import type { PeerDiscovery } from '../discovery/agent-discovery.ts'
 import type { NameWait } from '../discovery/name-search.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { commandPrograms } from '../programs/command-programs.ts'
@@ -62,7 +63,7 @@ function isKnown(agent: NodeAgent, id: AgentId): boolean {
   const { trust, network, mesh } = agent
   const entry = trust.get(id) ?? network.discovery.get(id) ?? mesh?.member(id)
   // A bounded view has met few of the members, so only the handshake can tell.
-  const { access } = agent.security
+  const { access } = coreOf(agent).security
   const mayBeMember = mesh?.isBounded === true && access.admitsUnknown && !access.isRemoved(id)
   return entry !== undefined || mayBeMember || mayShowPass(agent, id)
 }
@@ -99,7 +100,7 @@ export async function awaitTarget(
   if (isNamePending(agent, written, wait)) await targetsOf(agent).whenResolved(written, wait)
   const id = parseAgentId(written)
   const isMissing = id.ok && id.value !== agent.id && !isKnown(agent, id.value)
-  if (isMissing) await agent.network.discovery.firstSearch(id.value, wait)
+  if (isMissing) await (agent.network.discovery as PeerDiscovery).firstSearch(id.value, wait)
   return targetOf(agent, written)
 }
 

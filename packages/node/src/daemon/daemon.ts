@@ -193,12 +193,12 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
     const { requireProtections } = await import('../health/void-settings/void-settings.ts')
     refuseWaitingProtections(compareSettings(parts.configuration, next, parts.features).waiting)
     await requireProtections(start.options, { features: parts.features })
-    await agent.security.access.adopt(start.options)
+    await coreOf(agent).security.access.adopt(start.options)
     await start.remember(logger)
     const [before, after] = [peersOf(configuration.peers), peersOf(next.peers)]
     const { trust } = agent
     const { guard } = agent.security.access
-    const { pins } = agent.security.access.postQuantum
+    const { pins } = coreOf(agent).security.access.postQuantum
     await endFormerPeers(trust, { peers: next.peers, relay: agent.configuration.relay })
     await addTrust({ trust, pins, guard, clock, logger }, [], next.peers)
     for (const address of next.peers) learnAddress(agent.sessions, address)

@@ -32,7 +32,7 @@ import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { nameWaitMs } from './limits.ts'
 import type { NameWait } from './name-search.ts'
 
-export interface AgentDiscoveryParts {
+export interface PeerDiscoveryParts {
   readonly agent: Pick<AgentCore, 'fabric' | typeof publicRecord> & {
     readonly mesh: AgentMesh | undefined
   }
@@ -50,6 +50,20 @@ export interface DiscoverySnapshot {
   readonly ways: readonly { readonly name: DiscoveryName; readonly problem: string | undefined }[]
 }
 
+/** The agents that this one has found (docs/guides/peer-discovery.md). */
+export interface AgentDiscovery {
+  /** The agents that are known to be available, connected or not. */
+  snapshot(): DiscoverySnapshot
+  get(agent: AgentId): FoundAgent | undefined
+  /**
+   * Resolves to an agent, by its id or name, as soon as it is available: connected, or alive in the
+   * mesh. Rejects with `NODE_PEER` if several available agents have the name, and when the signal
+   * aborts.
+   */
+  whenPeer(who: string, options?: { readonly signal?: AbortSignal | undefined }): Promise<AgentId>
+  watch(watcher: (event: DiscoveryEvent) => void): Disposable
+}
+
 /** If two agents find each other, one of them connects first. The other waits this long, in ms. */
 const courtesyMs = 2_000
 
@@ -61,8 +75,8 @@ const attemptsMax = 6
 /** Methods whose agents were named by an operator or a member. They are called without further proof. */
 const namedWays: readonly DiscoveryName[] = ['static', 'bootstrap', 'gossip', 'introduction']
 
-export class AgentDiscovery implements AsyncDisposable {
-  readonly #parts: AgentDiscoveryParts
+export class PeerDiscovery implements AgentDiscovery, AsyncDisposable {
+  readonly #parts: PeerDiscoveryParts
   readonly #directory: Directory
   readonly #kept = new Map<AgentId, Disposable | Timer>()
   readonly #running = new Map<DiscoveryName, AsyncDisposable>()
@@ -75,7 +89,7 @@ export class AgentDiscovery implements AsyncDisposable {
   /** Sightings of agents that do not belong to this agent's peers. */
   strangers = 0
 
-  constructor(parts: AgentDiscoveryParts) {
+  constructor(parts: PeerDiscoveryParts) {
     this.#parts = parts
     this.#startedMs = parts.clock.monotonicMs()
     this.#directory = new Directory(parts.clock)
@@ -96,7 +110,6 @@ export class AgentDiscovery implements AsyncDisposable {
     })
   }
 
-  /** The agents that are known to be available, connected or not. */
   snapshot(): DiscoverySnapshot {
     const { agent } = this.#parts
     return {
@@ -113,11 +126,6 @@ export class AgentDiscovery implements AsyncDisposable {
     return this.#directory.get(agent)
   }
 
-  /**
-   * Resolves to an agent, by its id or name, as soon as it is available: connected, or alive in the
-   * mesh. Rejects with `NODE_PEER` if several available agents have the name, and when the signal
-   * aborts.
-   */
   async whenPeer(
     who: string,
     options: { readonly signal?: AbortSignal | undefined } = {},

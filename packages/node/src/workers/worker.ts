@@ -26,7 +26,7 @@ let isObeying = false
 
 try {
   const agent = await open(start)
-  const { pins } = agent.security.access.postQuantum
+  const { pins } = coreOf(agent).security.access.postQuantum
   const tellPin = (id: AgentId) => tell({ kind: 'pin', agent: id, pin: pins.get(id) })
   // The agent listens already, and may have met a peer. Its options may have replaced a pin, too.
   for (const pin of pins.list())
@@ -68,7 +68,7 @@ async function obey(agent: NodeAgent, message: ToWorker): Promise<void> {
   if (message.kind === 'trust') {
     await applyTrust(agent, message)
   } else if (message.kind === 'pin') {
-    const { pins } = agent.security.access.postQuantum
+    const { pins } = coreOf(agent).security.access.postQuantum
     isObeying = true
     const changed = message.pin === undefined ? pins.remove(message.agent) : pins.put(message.pin)
     isObeying = false
@@ -88,7 +88,7 @@ async function obey(agent: NodeAgent, message: ToWorker): Promise<void> {
  * began decides whether the pin goes, too.
  */
 async function applyTrust(own: NodeAgent, { agent, entry }: TrustChange): Promise<void> {
-  const { trust, security } = own
+  const { trust, security } = coreOf(own)
   if (isSameEntry(trust.get(agent), entry)) return
   if (entry === undefined) await security.access.revoke(agent)
   else await trust.add(entry)

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { names, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { defaultPolicy, type RoleRules } from '@myelin/guard'
-import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { type CreateAgentOptions, coreOf, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, Simulation } from '@myelin/testkit'
 import { udp } from '@myelin/transport'
 
@@ -118,7 +118,7 @@ test('agents that were introduced lose a role when their introducer does', slow,
   for (const agent of [ann, ben])
     await agent.join(await host.invite({ isSwarm: true, roles: ['member'] }), { roles: ['member'] })
   await eventually(() => ann.trust.get(ben.id) !== undefined)
-  const verdict = () => ann.security.access.judge.gateOf(ben.id)?.incoming('data', 1)
+  const verdict = () => coreOf(ann).security.access.judge.gateOf(ben.id)?.incoming('data', 1)
   assert.equal(verdict(), 'allowed')
   await ann.trust.add({ agent: host.id, roles: ['observer'], source: 'manual', addedMs: 0 })
   assert.equal(verdict(), 'forbidden')

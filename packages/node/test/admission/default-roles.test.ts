@@ -6,6 +6,7 @@ import { emptyBytes, utf8Encode } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { MeshKey } from '@myelin/identity'
+import { coreOf } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import {
   type CreateAgentOptions,
@@ -138,7 +139,7 @@ test('promoting an introducer does not promote those that it has introduced', as
   const [host, ann, ben] = [await boot(t), await boot(t), await boot(t)]
   for (const one of [ann, ben]) await one.join(await host.invite({ isSwarm: true }))
   await eventually(() => ann.trust.get(ben.id) !== undefined)
-  const granted = () => Object(ann.security.access.judge.preview(ben.id)).roles
+  const granted = () => Object(coreOf(ann).security.access.judge.preview(ben.id)).roles
   await ann.trust.add({ agent: host.id, roles: ['member'] })
   assert.deepEqual(granted(), ['peer'])
   await ann.trust.add({ agent: host.id, roles: ['relay'] })

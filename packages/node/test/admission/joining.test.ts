@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { listening } from '@myelin/fixtures/agents/door-world'
+import { coreOf } from '@myelin/node'
 
 function temporaryHome() {
   const path = mkdtempSync(join(tmpdir(), 'myelin-'))
@@ -36,7 +37,7 @@ test('an agent that is removed while its token is used stays out', async () => {
     const steps = [() => host.join(token, { roles: ['member'] }), () => host.trust.remove(bob.id)]
     await Promise.allSettled((isJoinFirst ? steps : steps.toReversed()).map((step) => step()))
     assert.equal(host.trust.get(bob.id), undefined)
-    assert.equal(host.security.access.judge.of(bob.id).isAdmitted, false)
+    assert.equal(coreOf(host).security.access.judge.of(bob.id).isAdmitted, false)
   }
 })
 

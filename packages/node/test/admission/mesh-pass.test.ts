@@ -9,6 +9,7 @@ import { type AgentId, AgentKeys, createPeerRecord, MeshKey, TrustStore } from '
 import type { DiscoveryEvent } from '@myelin/mesh'
 import {
   type CreateAgentOptions,
+  coreOf,
   createAgent,
   localControl,
   type NodeAgent,
@@ -191,7 +192,7 @@ test('a bounded view forgets members that have passed by, but none that is conne
   for (const record of passing) {
     hub.sessions.learn({ agent: record.agent, addresses: [], record })
     hub.network.relay?.records.learn(record)
-    assert.ok(hub.security.access.judge.of(record.agent).isAdmitted)
+    assert.ok(coreOf(hub).security.access.judge.of(record.agent).isAdmitted)
   }
   const kept = (id: AgentId) =>
     [hub.trust.get(id), hub.sessions.known(id), hub.network.relay?.records.get(id)].map(Boolean)

@@ -10,6 +10,7 @@ import {
 } from '@myelin/fixtures/certificates/certified-swarm'
 import { noonClock } from '@myelin/fixtures/certificates/issuing-authority'
 import { encodeRevocationList } from '@myelin/identity/x509'
+import { coreOf } from '@myelin/node'
 
 const yearHours = 365 * 24
 
@@ -18,14 +19,14 @@ async function scene(t: TestContext, options: AgentOptions = {}) {
   const swarm = await CertifiedSwarm.open(clock)
   t.after(() => swarm[Symbol.asyncDispose]())
   const { agent: reader } = await swarm.agent('reader', options)
-  const { judge } = reader.security.access
+  const { judge } = coreOf(reader).security.access
   const verdict = ({ agent }: CertifiedAgent, shown = agent) => {
     judge.past.learn(agent.id, shown.security.certificates.credentials ?? assert.fail())
     const past = judge.past.of(agent.id)
     return past?.gate === undefined ? past?.refusal : 'counts'
   }
   const { authority } = swarm
-  const { verifier = assert.fail() } = reader.security.certificates
+  const { verifier = assert.fail() } = coreOf(reader).security.certificates
   const issuer = authority.issuers.all().find(({ isRoot }) => !isRoot) ?? assert.fail()
   const key = (await authority.issuers.keyOf(issuer.label)) ?? assert.fail()
   const publish = async () =>

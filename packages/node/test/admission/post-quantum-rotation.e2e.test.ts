@@ -13,6 +13,7 @@ import { agentRequest } from '@myelin/fixtures/certificates/test-authority'
 import { AgentKeys, saveAgentKeys } from '@myelin/identity'
 import { encodeAgentBinding, encodePem, postQuantumName } from '@myelin/identity/x509'
 import {
+  coreOf,
   createAgent,
   type NodeAgent,
   restoreFolder,
@@ -24,7 +25,7 @@ import { eventually } from '@myelin/testkit'
 
 const keys = AgentKeys.generate(random)
 const refusal = { code: 'SESSION_POST_QUANTUM_KEY' }
-const pinsOf = ({ security }: NodeAgent) => security.access.postQuantum.pins
+const pinsOf = (agent: NodeAgent) => coreOf(agent).security.access.postQuantum.pins
 
 type Listener = Pick<NodeAgent, 'id' | 'addresses'>
 
@@ -108,7 +109,7 @@ test('a certificate that others bring replaces the pin, and ends the old session
   await using bob = await createAgent(at.options)
   await using thief = await old.start(bob)
   await thief.connect(bob.addresses[0] ?? '')
-  const { judge } = bob.security.access
+  const { judge } = coreOf(bob).security.access
   judge.learnCredentials(keys.agent, next.credentials)
   assert.equal(judge.of(keys.agent).isAdmitted, true)
   await eventually(() => bob.peers().length === 0)
@@ -123,7 +124,7 @@ test('an earlier certificate that others bring does not lift the revocation of a
   await using at = await scene()
   const [old, next] = [await at.alice(), await at.alice()]
   await using bob = await createAgent(at.options)
-  const { judge } = bob.security.access
+  const { judge } = coreOf(bob).security.access
   assert.ok(judge.learnCredentials(keys.agent, next.credentials))
   await next.revokeAt(bob)
   assert.equal(judge.learnCredentials(keys.agent, old.credentials), false)

@@ -9,7 +9,7 @@ import { memoryStore, systemRandom as random } from '@myelin/base/system'
 import { addressOf, CertifiedSwarm, network } from '@myelin/fixtures/certificates/certified-swarm'
 import { AgentKeys, MemoryKey, saveAgentKeys } from '@myelin/identity'
 import { encodeAgentBinding, encodePem, networkUri, postQuantumName } from '@myelin/identity/x509'
-import { createAgent, startAgentWorkers } from '@myelin/node'
+import { coreOf, createAgent, startAgentWorkers } from '@myelin/node'
 import { credentialsOf } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
 
@@ -50,7 +50,7 @@ async function certifyAlice(swarm: CertifiedSwarm) {
 test('an impostor gains nothing by leaving out a certificate that others have brought', async () => {
   await using swarm = await CertifiedSwarm.open()
   const bob = await swarm.agent('bob')
-  const { judge, postQuantum } = bob.agent.security.access
+  const { judge, postQuantum } = coreOf(bob.agent).security.access
   assert.ok(judge.learnCredentials(keys.agent, (await certifyAlice(swarm)).credentials))
   for (const own of ['off', 'ml-dsa-65'] as const) {
     await using impostor = await createAgent({
@@ -81,7 +81,7 @@ test('a new pin ends a connection of the neural network protocol', async () => {
   const { agent: alice } = await swarm.agent('alice', { hasKey: true })
   await alice.network.nnp.connect(bob.network.nnp.addresses[0] ?? '')
   await eventually(() => bob.network.nnp.peers().length === 1)
-  const { pins } = bob.security.access.postQuantum
+  const { pins } = coreOf(bob).security.access.postQuantum
   await pins.put({ agent: alice.id, key: postQuantumKey, source: 'met' })
   await eventually(() => bob.network.nnp.peers().length === 0)
 })
@@ -100,10 +100,12 @@ test('with workers, a pin outlasts a lapse of trust, and no removal', async () =
     for (let round = 0; round < 3; round += 1) await workers.peers()
   }
   await using bob = await createAgent({ home })
-  const pinned = bob.security.access.postQuantum.pins.list().map(({ agent }) => agent)
+  const pinned = coreOf(bob)
+    .security.access.postQuantum.pins.list()
+    .map(({ agent }) => agent)
   assert.deepEqual(pinned, [lapsed])
   assert.deepEqual(
-    [lapsed, removed].map((agent) => bob.security.access.isRemoved(agent)),
+    [lapsed, removed].map((agent) => coreOf(bob).security.access.isRemoved(agent)),
     [false, true],
   )
 })
@@ -115,7 +117,7 @@ test('a fingerprint that workers are given replaces the pin in their home', asyn
   await (await createAgent(trusting('aa'.repeat(32)))).close()
   await (await startAgentWorkers({ ...trusting(postQuantumKey), module, workers: 1 })).close()
   await using bob = await createAgent({ home })
-  assert.equal(bob.security.access.postQuantum.pins.get(keys.agent)?.key, postQuantumKey)
+  assert.equal(coreOf(bob).security.access.postQuantum.pins.get(keys.agent)?.key, postQuantumKey)
 })
 
 test('workers in FIPS mode leave no home if the provider is missing', async () => {
@@ -146,7 +148,7 @@ test('workers keep out a removed agent, which has lost its pin but not its certi
   await workers.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   await workers.close()
   await using bob = await createAgent({ home })
-  assert.equal(bob.security.access.isRemoved(alice.id), false)
+  assert.equal(coreOf(bob).security.access.isRemoved(alice.id), false)
 })
 
 test('workers refuse a cipher by name, because a thread cannot be given a function', async () => {

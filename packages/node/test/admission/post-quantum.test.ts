@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { memoryStore, systemRandom as random } from '@myelin/base/system'
 import { compromiseStatement } from '@myelin/guard'
 import { AgentKeys, saveAgentKeys } from '@myelin/identity'
-import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
+import { type CreateAgentOptions, coreOf, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
 
 const keys = AgentKeys.generate(random)
@@ -104,7 +104,7 @@ test('the setting refuses peers without a key, and those whose key was not given
 
 test('a pin outlasts a lapse of trust and no removal, and TLS alone does not satisfy it', async () => {
   await using bob = await open({ trust: [{ agent: keys.agent, postQuantumKey: 'AB:'.repeat(32) }] })
-  const { judge, postQuantum } = bob.security.access
+  const { judge, postQuantum } = coreOf(bob).security.access
   const judged = judge.certified(keys.agent, { capabilities: 0xff, expiresMs: 2 ** 50 })
   assert.equal(judged.isAdmitted || judged.reason, 'post_quantum_key_missing')
   await bob.trust.lapse(keys.agent)
@@ -115,7 +115,7 @@ test('a pin outlasts a lapse of trust and no removal, and TLS alone does not sat
 
 test('a pin outlasts evidence against its agent, also if that comes twice at once', async () => {
   await using bob = await open({ trust: [{ agent: keys.agent, postQuantumKey: 'ab'.repeat(32) }] })
-  const { responder, postQuantum } = bob.security.access
+  const { responder, postQuantum } = coreOf(bob).security.access
   const removed: string[] = []
   bob.trust.watch((agent) => void removed.push(agent))
   responder.accused(compromiseStatement(keys))

@@ -9,6 +9,7 @@ import { memberCall } from '@myelin/fixtures/rights/call-features'
 import { pin, requires, testedRole, withKey } from '@myelin/fixtures/rights/requirements'
 import { befriend, policy, trust } from '@myelin/fixtures/rights/scene'
 import type { NodeAgent } from '@myelin/node'
+import { coreOf } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
@@ -78,7 +79,7 @@ for (const [cause, required] of [
     await mail(ben, ann)
     await simulation.advance(40_000)
     assert.deepEqual(heard, [])
-    assert.equal(ann.security.access.judge.explain(ben.id, 'data').isAllowed, false)
+    assert.equal(coreOf(ann).security.access.judge.explain(ben.id, 'data').isAllowed, false)
     await (cause === 'a pin' ? done(pin(ann, ben)) : meet())
     await until(() => heard.length === 2)
     assert.deepEqual(heard.toSorted(), ['ann', 'ben'])
@@ -130,7 +131,7 @@ for (const [what, required, isServed] of [
     await scene.meet()
     await scene.done(trust(scene.ann, scene.ben.id, [testedRole]))
     await scene.simulation.advance(2 * lifetimeMs)
-    assert.partialDeepStrictEqual(scene.ann.security.access.judge.of(scene.ben.id), {
+    assert.partialDeepStrictEqual(coreOf(scene.ann).security.access.judge.of(scene.ben.id), {
       reason: 'certificate_expired',
     })
     return scene
@@ -205,7 +206,8 @@ for (const [what, required] of Object.entries(provable)) {
     const strangers = () => {
       for (const ann of all)
         for (const ben of all)
-          if (ann !== ben && !ann.security.access.judge.of(ben.id).isAdmitted) return { ann, ben }
+          if (ann !== ben && !coreOf(ann).security.access.judge.of(ben.id).isAdmitted)
+            return { ann, ben }
       return assert.fail('all members have met')
     }
     return { ...scene, strangers }

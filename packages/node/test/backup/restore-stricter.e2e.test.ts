@@ -12,6 +12,7 @@ import { runningAuthority } from '@myelin/fixtures/certificates/running-authorit
 import { AgentKeys } from '@myelin/identity'
 import {
   type CreateAgentOptions,
+  coreOf,
   createAgent,
   type NodeAgent,
   restoreFolder,
@@ -24,7 +25,7 @@ import { eventually } from '@myelin/testkit'
 const root = mkdtempSync(join(tmpdir(), 'myelin-restore-stricter-'))
 after(() => rmSync(root, { recursive: true, force: true }))
 const newId = () => AgentKeys.generate(systemRandom).agent
-const pinsOf = ({ security }: NodeAgent) => security.access.postQuantum.pins
+const pinsOf = (agent: NodeAgent) => coreOf(agent).security.access.postQuantum.pins
 const peersAre = (value: string) => `[session]\npostQuantumPeers = "${value}"\n`
 
 /** The folders `old` and `new` stand for two machines. */

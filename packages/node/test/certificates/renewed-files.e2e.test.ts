@@ -12,7 +12,7 @@ import type { Logger } from '@myelin/base'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { selfSigned } from '@myelin/identity/x509'
-import { createAgent, loadConfiguration, type NodeAgent, startDaemon } from '@myelin/node'
+import { coreOf, createAgent, loadConfiguration, type NodeAgent, startDaemon } from '@myelin/node'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { portOf } from './line.ts'
 
@@ -190,7 +190,7 @@ test('agents are judged by renewed anchors, and show a renewed chain', async () 
   await clock.advance(30_000)
   await taken
   assert.deepEqual(shown(), alice.issued.certificate.encoded)
-  const judged = bob.agent.security.certificates.peers?.judge(alice.agent.id, {
+  const judged = coreOf(bob.agent).security.certificates.peers?.judge(alice.agent.id, {
     chain: [alice.issued.certificate.encoded, ...alice.issued.chain.slice(1)],
     ocsp: undefined,
   })

@@ -148,7 +148,7 @@ test('a machine that is not connected has its real reason, and those with troubl
   await trust(agent, untried, 'untried')
   agent.sessions.learn({ agent: wary.id, addresses: wary.addresses })
   agent.sessions.learn({ agent: untried, addresses: ['/memory/machines-view-nowhere'] })
-  await agent.security.access.shutOut(blocked.id)
+  await coreOf(agent).security.access.shutOut(blocked.id)
   await assert.rejects(act('connect', wary.id), /does not trust this agent/)
   await assert.rejects(act('connect', stopped.id), /ECONNREFUSED/)
   await assert.rejects(act('connect', someId()), /does not know that machine/)

@@ -249,13 +249,13 @@ test('a second agent in one home is refused, and a command works beside the firs
   await one.trust.remove(bob)
   coreOf(other).homeWatch.refresh()
   assert.equal(
-    other.security.access.judge.isShut(bob),
+    coreOf(other).security.access.judge.isShut(bob),
     true,
     'what one shuts out stays out of both',
   )
   await one.trust.add(entry(bob))
   coreOf(other).homeWatch.refresh()
-  assert.equal(other.security.access.judge.isShut(bob), false)
+  assert.equal(coreOf(other).security.access.judge.isShut(bob), false)
   await Promise.all([one.close(), other.close()])
   await (await createAgent({ home })).close()
 })

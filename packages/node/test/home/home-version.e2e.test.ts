@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger as logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
-import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
+import { coreOf, createAgent, restoreFolder, saveFolder } from '@myelin/node'
 import { migrateHome, readHomeVersion } from '../../src/home/home-version.ts'
 
 async function usedHome() {
@@ -88,7 +88,9 @@ test('an earlier home starts on a full disk, and is converted when there is room
   await (await createAgent({ store: { ...store, put }, logger })).close()
   assert.equal(await readHomeVersion(store), 1)
   await using agent = await createAgent({ store })
-  assert.deepEqual(agent.security.access.postQuantum.pins.list(), [{ ...pin, certifiedMs: 0 }])
+  assert.deepEqual(coreOf(agent).security.access.postQuantum.pins.list(), [
+    { ...pin, certifiedMs: 0 },
+  ])
   assert.equal(await readHomeVersion(store), 2)
 })
 

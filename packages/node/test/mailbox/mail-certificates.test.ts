@@ -8,6 +8,7 @@ import { type MailKeepers, mailTtlMsMax, sealedPath } from '@myelin/fabric'
 import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
+import { coreOf } from '@myelin/node'
 import type { Credentials } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
 
@@ -51,7 +52,7 @@ test('mail waits for the certificate of its sender, also where the recipient has
 
   assert.equal(await bob.network.relay?.take(sealed), 'mail_stranger')
   const shown = alice.security.certificates.credentials as Credentials
-  assert.ok(bob.security.access.judge.learnCredentials(alice.id, shown))
+  assert.ok(coreOf(bob).security.access.judge.learnCredentials(alice.id, shown))
   assert.equal(await bob.network.relay?.take(sealed), undefined)
   const mail = await bob.mail.inbox().next()
   assert.equal(utf8Decode(mail?.payload as Uint8Array), 'answer')
@@ -63,7 +64,7 @@ test('mail with the longest life is accepted although the clock of its sender ha
   const { agent: alice, keys } = await swarm.agent('alice', { certificates })
   const { agent: bob } = await swarm.agent('bob', { certificates })
   assert.ok(
-    bob.security.access.judge.learnCredentials(
+    coreOf(bob).security.access.judge.learnCredentials(
       alice.id,
       alice.security.certificates.credentials as Credentials,
     ),
@@ -106,7 +107,7 @@ test('a recipient whose clock is wrong leaves mail with the broker', async () =>
   const options = { certificates, lifetimeMs: hourMs }
   const { agent: alice, keys } = await swarm.agent('alice', options)
   const { agent: bob } = await swarm.agent('bob', { ...options, clock })
-  bob.security.access.judge.learnCredentials(
+  coreOf(bob).security.access.judge.learnCredentials(
     alice.id,
     alice.security.certificates.credentials as Credentials,
   )
@@ -128,7 +129,7 @@ test('mail that a broker deletes after a refusal for a certificate arrives when 
   const clock = { ...systemClock, wallMs: () => Date.now() + offMs }
   const { agent: alice, keys } = await swarm.agent('alice', { certificates, lifetimeMs: hourMs })
   const { agent: bob } = await swarm.agent('bob', { certificates, clock, lifetimeMs: 9 * hourMs })
-  bob.security.access.judge.learnCredentials(
+  coreOf(bob).security.access.judge.learnCredentials(
     alice.id,
     alice.security.certificates.credentials as Credentials,
   )
@@ -145,30 +146,30 @@ test('mail that a broker deletes after a refusal for a certificate arrives when 
 test('a refusal by a wrong clock ends when the clock is set back', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => coreOf(bob).security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = 2 * hourMs
-  assert.equal(bob.security.access.judge.of(alice.id).isAdmitted, false)
+  assert.equal(coreOf(bob).security.access.judge.of(alice.id).isAdmitted, false)
   off.ms = 0
-  assert.equal(bob.security.access.judge.of(alice.id).isAdmitted, true)
+  assert.equal(coreOf(bob).security.access.judge.of(alice.id).isAdmitted, true)
 })
 
 test('a certificate that is not valid yet is not taken for a missing one', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => coreOf(bob).security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = -2 * hourMs
   const refused = { isAdmitted: false, step: 'certificate', reason: 'certificate_not_yet_valid' }
-  assert.deepEqual(bob.security.access.judge.of(alice.id), refused)
+  assert.deepEqual(coreOf(bob).security.access.judge.of(alice.id), refused)
 })
 
 test('a required certificate is not forgotten when its agent is trusted under a fast clock', async () => {
   await using swarm = await CertifiedSwarm.open()
   const { alice, bob, off } = await pairWithClock(swarm)
-  await eventually(() => bob.security.access.judge.credentialsOf(alice.id) !== undefined)
+  await eventually(() => coreOf(bob).security.access.judge.credentialsOf(alice.id) !== undefined)
   off.ms = 2 * hourMs
   await bob.trust.add({ agent: alice.id, roles: ['member'], source: 'manual', addedMs: 0 })
   const lapsed = { isAdmitted: false, step: 'certificate', reason: 'certificate_expired' }
-  assert.deepEqual(bob.security.access.judge.of(alice.id), lapsed)
+  assert.deepEqual(coreOf(bob).security.access.judge.of(alice.id), lapsed)
 })
 
 test('notes that have arrived outlast a lapse of the certificate of their author, in order', {
@@ -182,7 +183,7 @@ test('notes that have arrived outlast a lapse of the certificate of their author
   const joined = await bob.groups.join('team')
   await invited
   // The clock jumps between the arrival of the mail and its handler.
-  const { judge } = bob.security.access
+  const { judge } = coreOf(bob).security.access
   const [of, gateOf] = [judge.of.bind(judge), judge.gateOf.bind(judge)]
   let isLapsed = true
   const lapsing =

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { homesOf } from '@myelin/fixtures/agents/home-scene'
-import { localControl } from '@myelin/node'
+import { coreOf, localControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 const slow = { tags: ['slow'] }
@@ -26,7 +26,7 @@ for (const way of ['the command', 'a program', 'a crash in between'] as const)
       await using control = localControl({ agent: at('ann'), clock: systemClock })
       const { ended } = await control.call('trust-remove', { agent: id })
       assert.match(ended?.find(({ kind }) => kind === 'outbox')?.note ?? '', /^4 mails/)
-    } else await at('ann').security.access.shutOut(id)
+    } else await coreOf(at('ann')).security.access.shutOut(id)
     await assert.rejects(at('ann').send(id, 'json', 'late', { receipt: 'none' }), /was removed/)
     await stop('ann')
     await refused
@@ -43,7 +43,7 @@ for (const way of ['the command', 'a program', 'a crash in between'] as const)
     const heard: unknown[] = []
     at('ben').handle('json', ({ payload }) => void heard.push(payload))
     await at('ann').trust.add(entry)
-    await at('ann').security.access.letIn(id)
+    await coreOf(at('ann')).security.access.letIn(id)
     await at('ben').connect(at('ann').addresses[0] as string)
     await at('ann').send(id, 'json', 'new', { receipt: 'stored' })
     await eventually(() => heard.length > 0)

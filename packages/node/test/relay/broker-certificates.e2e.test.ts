@@ -15,7 +15,7 @@ import {
   CertifiedSwarm,
 } from '@myelin/fixtures/certificates/certified-swarm'
 import { natsServer, redisServer } from '@myelin/fixtures/servers/servers'
-import { confirmRestore, createAgent, type NodeAgent } from '@myelin/node'
+import { confirmRestore, coreOf, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, runTool, skipWithoutTool } from '@myelin/testkit'
 import { keepHolds } from '../../src/backup/restore-todo.ts'
 
@@ -42,7 +42,7 @@ for (const { name, program, start } of subjects) {
 
     alice.agent.security.certificates.show(await swarm.issue('alice', alice.keys))
     await sleep(alice.issued.certificate.notAfterMs + 1100 - Date.now())
-    assert.partialDeepStrictEqual(bob.security.access.judge.of(alice.agent.id), {
+    assert.partialDeepStrictEqual(coreOf(bob).security.access.judge.of(alice.agent.id), {
       reason: 'certificate_expired',
     })
     assert.equal((await send('two')).signer, bob.id)

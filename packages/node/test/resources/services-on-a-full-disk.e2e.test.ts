@@ -12,7 +12,7 @@ import { MemoryMailStore } from '@myelin/fabric'
 import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
 import { rootSettings } from '@myelin/fixtures/certificates/test-authority'
 import { fileKeys } from '@myelin/identity'
-import { createAgent, createAgentForTask } from '@myelin/node'
+import { coreOf, createAgent, createAgentForTask } from '@myelin/node'
 import { callAgent } from '@myelin/node/control/call'
 import { rotatingFile } from '../../../logs/src/log-file.ts'
 
@@ -132,12 +132,12 @@ test('a removal that a full disk has refused is stored when it is repeated', {
   disk.fill()
   await assert.rejects(remove(), /full/)
   await assert.rejects(remove(), /full/)
-  assert.equal(agent.security.access.isRemoved(thief.id), true)
+  assert.equal(coreOf(agent).security.access.isRemoved(thief.id), true)
   disk.free()
   await remove()
   // As after a kill: this one has only what is on the disk.
   await using other = await createAgentForTask({ home, logger: silentLogger })
-  assert.equal(other.security.access.isRemoved(thief.id), true)
+  assert.equal(coreOf(other).security.access.isRemoved(thief.id), true)
 })
 
 test('of two removals at once on a full disk, neither reports success', { skip }, async (t) => {
@@ -147,7 +147,7 @@ test('of two removals at once on a full disk, neither reports success', { skip }
   emptyLog(join(disk.path, 'home'))
   disk.fill()
   const outcomes = await Promise.allSettled(
-    [1, 2].map(() => agent.security.access.shutOut(thief.id)),
+    [1, 2].map(() => coreOf(agent).security.access.shutOut(thief.id)),
   )
   disk.free()
   assert.deepEqual(

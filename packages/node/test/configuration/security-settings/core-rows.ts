@@ -138,7 +138,7 @@ export function tlsRows({ files, pin, tlsPeer, peer }: Scene): Rows {
     'certificates.admission': { value: 'require', effect: [reaches(peer), true, false] },
     'certificates.anchorsFile': {
       value: files.ca,
-      effect: [(agent) => agent.security.certificates.isChecking, false, true],
+      effect: [(agent) => coreOf(agent).security.certificates.isChecking, false, true],
     },
     'certificates.chainFile': {
       value: files.cert,
@@ -166,7 +166,7 @@ export function accessRows({ file, peer }: Scene): Rows {
   const cedarFile = file('rules.cedar', 'forbid (principal, action, resource);')
   const shutsOut = { effect: [reaches(peer), true, false] } as const
   const isWatched = async (agent: NodeAgent): Promise<boolean> => {
-    const { anomalies } = agent.security.access
+    const { anomalies } = coreOf(agent).security.access
     const used = Promise.withResolvers<void>()
     let isUsed = false
     anomalies.used = () => {
