@@ -16,27 +16,17 @@
  * console.log((await response.json()).description) // prints: Repeats what you say.
  * ```
  */
-export { agentCard, bearerSecurity, type CardParts } from './agent-card.ts'
+export { bearerSecurity } from './agent-card.ts'
 export { forwardRequests } from './forward-requests.ts'
 export { type JobWorkerOptions, jobWorker, type ServedJobs } from './job-worker.ts'
-export {
-  LetterWorkers,
-  type LetterWorkersParts,
-} from './letter-worker.ts'
+export { LetterWorkers } from './letter-worker.ts'
 export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
 export { type A2aHttpServer, type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
-export { sessionBinding } from './session-binding.ts'
 export { sessionTransport } from './session-transport.ts'
 export {
   checkReceipt,
   type ReceiptClaims,
   receiptExtensionUri,
 } from './tasks/task-receipt.ts'
-export {
-  type A2aWorker,
-  type NewArtifact,
-  TaskHandle,
-  Turn,
-} from './turn.ts'
-export type { HookRules } from './webhooks/webhook-address.ts'
+export { type A2aWorker, type NewArtifact, Turn } from './turn.ts'

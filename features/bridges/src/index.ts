@@ -21,15 +21,8 @@
  */
 export type { BrokerOptions } from './broker-link.ts'
 export type { Bus, BusMessage } from './bus.ts'
-export { type BusBridgeOptions, bridgeBus } from './bus-bridge.ts'
-export {
-  type Arrival,
-  type Author,
-  type BridgeAgent,
-  Crossing,
-  type CrossingOptions,
-  type HandOver,
-} from './crossing.ts'
+export { bridgeBus } from './bus-bridge.ts'
+export { Crossing, type CrossingOptions } from './crossing.ts'
 export { type HttpBridge, type HttpBridgeOptions, httpBridge } from './http-bridge.ts'
 export { mqttBus } from './mqtt-bus.ts'
 export { natsBus } from './nats-bus.ts'

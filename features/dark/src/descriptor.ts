@@ -20,7 +20,7 @@ import {
 import { chacha20Poly1305, verifyEd25519, xWingPublicBytes } from '@myelin/crypto'
 import { blake3DeriveKey } from '@myelin/crypto/blake3'
 import type { BlindedKey } from '@myelin/crypto/blinding'
-import { dayKeyOf, periodsAround } from './day-key.ts'
+import { periodsAround } from './day-key.ts'
 import {
   darkCallersMax,
   descriptorBytesMax,
@@ -142,12 +142,6 @@ export function openDescriptor(
   if (body === undefined) return err('descriptor_caller')
   const descriptor = readBody(body)
   return descriptor === undefined ? err('descriptor_malformed') : ok(descriptor)
-}
-
-/** True if the key belongs to a domain on one of these days. */
-export function isKeyOf(publicKey: Uint8Array, { key, period }: DescriptorHead): boolean {
-  const own = dayKeyOf(publicKey, period)
-  return own.every((byte, i) => byte === key[i])
 }
 
 interface Split {

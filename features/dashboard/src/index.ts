@@ -14,14 +14,6 @@
  * console.log(server.url + page.invite())
  * ```
  */
-export type { AgentConsole, ConsoleMachine, ConsoleMail, ConsoleState } from './agent-console.ts'
-export { type PageRoutes, type PageRoutesParts, pageRoutes } from './page-routes.ts'
-export type {
-  LongWork,
-  MeshGraph,
-  MeshPicture,
-  NamedParts,
-  PageSources,
-  PageState,
-  PartName,
-} from './page-state.ts'
+export type { ConsoleMachine } from './agent-console.ts'
+export { type PageRoutesParts, pageRoutes } from './page-routes.ts'
+export type { MeshGraph, NamedParts, PageState, PartName } from './page-state.ts'

@@ -4,21 +4,12 @@
 
 export { decodeAuthenticatedContent } from 'ts-mls/authenticatedContent.js'
 export { defaultClientConfig } from 'ts-mls/clientConfig.js'
-export {
-  type ClientState,
-  createGroup,
-  decodeGroupStateWithoutTree,
-  encodeGroupStateWithoutTree,
-  joinGroup,
-  makePskIndex,
-  validateRatchetTree,
-} from 'ts-mls/clientState.js'
+export { joinGroup, makePskIndex } from 'ts-mls/clientState.js'
 export type { Decoder } from 'ts-mls/codec/tlsDecoder.js'
 export type { Encoder } from 'ts-mls/codec/tlsEncoder.js'
 export { determineLength } from 'ts-mls/codec/variableLength.js'
 export { decodeCommit, encodeCommit } from 'ts-mls/commit.js'
-export { applyUpdatePathSecret, createCommit } from 'ts-mls/createCommit.js'
-export { createApplicationMessage } from 'ts-mls/createMessage.js'
+export { applyUpdatePathSecret } from 'ts-mls/createCommit.js'
 export type { CiphersuiteImpl } from 'ts-mls/crypto/ciphersuite.js'
 export { refhash } from 'ts-mls/crypto/hash.js'
 export { decryptWithLabel, encryptWithLabel } from 'ts-mls/crypto/hpke.js'
@@ -30,12 +21,8 @@ export {
   type FramedContent,
   verifyConfirmationTag,
 } from 'ts-mls/framedContent.js'
-export { encodeGroupContext, extractEpochSecret, type GroupContext } from 'ts-mls/groupContext.js'
-export {
-  extractWelcomeSecret,
-  verifyGroupInfoConfirmationTag,
-  verifyGroupInfoSignature,
-} from 'ts-mls/groupInfo.js'
+export { encodeGroupContext, type GroupContext } from 'ts-mls/groupContext.js'
+export { verifyGroupInfoConfirmationTag, verifyGroupInfoSignature } from 'ts-mls/groupInfo.js'
 export { decodeGroupSecrets, encodeGroupSecrets } from 'ts-mls/groupSecrets.js'
 export { makeKeyPackageRef } from 'ts-mls/keyPackage.js'
 export { initializeEpoch, mlsExporter } from 'ts-mls/keySchedule.js'
@@ -80,7 +67,6 @@ export {
   encodeReinit,
   encodeRemove,
   encodeUpdate,
-  type Proposal,
 } from 'ts-mls/proposal.js'
 export {
   addLeafNode,
@@ -103,7 +89,6 @@ export { createConfirmedHash, createInterimHash } from 'ts-mls/transcriptHash.js
 export { treeHash, treeHashRoot } from 'ts-mls/treeHash.js'
 export {
   leafToNodeIndex,
-  leafWidth,
   left,
   nodeWidth,
   parent,

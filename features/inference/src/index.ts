@@ -20,6 +20,5 @@ export {
   type EncryptedOptions,
   openEncrypted,
 } from './client.ts'
-export { InferenceError, type InferenceErrorCode } from './errors.ts'
-export { type Description as ModelDescription, inferenceType } from './protocol.ts'
+export { inferenceType } from './protocol.ts'
 export { type EncryptedService, serveEncrypted } from './server.ts'

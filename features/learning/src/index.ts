@@ -5,7 +5,6 @@
 
 export {
   type Compression,
-  type CompressionFault,
   compressChange,
   compressions,
   readChange,
@@ -19,7 +18,7 @@ export {
   selectExamples,
   sliceDataset,
 } from './dataset.ts'
-export { type Checkpoint, loadCheckpoint, saveCheckpoint } from './digits/checkpoint.ts'
+export { loadCheckpoint, saveCheckpoint } from './digits/checkpoint.ts'
 export {
   defaultPlan,
   defaultPrivacy,
@@ -29,7 +28,7 @@ export {
 } from './digits/defaults.ts'
 export { type DigitsOptions, generateDigits } from './digits/digits.ts'
 export { describeEdges, fitInputs } from './digits/edges.ts'
-export { type IdxFault, parseIdxImages, parseIdxLabels } from './digits/idx.ts'
+export { parseIdxImages, parseIdxLabels } from './digits/idx.ts'
 export {
   firstNetwork,
   type NoiseSource,
@@ -44,7 +43,6 @@ export {
 } from './digits/plan.ts'
 export {
   type LeadershipEvent,
-  type ReplicatedCoordinatorOptions,
   runReplicatedCoordinator,
   type TrainingCluster,
 } from './digits/replicated-coordinator.ts'
@@ -54,42 +52,26 @@ export {
   type SwarmCoordinatorOptions,
   type SwarmOutcome,
 } from './digits/swarm-coordinator.ts'
-export {
-  runSwarmWorker,
-  type SwarmWorkerOptions,
-  type WorkerPrivacy,
-} from './digits/swarm-worker.ts'
+export { runSwarmWorker, type SwarmWorkerOptions } from './digits/swarm-worker.ts'
 export {
   decodeTask,
   encodeTask,
   loadShard,
   runTask,
-  type TaskFault,
   type TaskResult,
-  type TaskSource,
   type TrainingTask,
 } from './digits/task.ts'
-export { LearningError, type LearningErrorCode } from './errors.ts'
+export { LearningError } from './errors.ts'
 export { type Evaluation, evaluate } from './evaluation.ts'
 export {
   checkUpdate,
   type UpdateBounds,
-  type UpdateFault,
-  type WeightAverage,
-  type WeightsFault,
   type WeightUpdate,
   weightAverage,
   weightsFromBytes,
   weightsToBytes,
 } from './federated.ts'
-export {
-  type GossipGap,
-  type GossipOptions,
-  type GossipOutcome,
-  trainByGossip,
-} from './gossip/gossip-training.ts'
-export type { GossipAbsence } from './gossip/member-calls.ts'
-export type { GossipTerms } from './gossip/terms.ts'
+export { type GossipOptions, type GossipOutcome, trainByGossip } from './gossip/gossip-training.ts'
 export {
   aggregationMembersMax,
   aggregationMembersMin,
@@ -104,8 +86,8 @@ export {
   shardCountMax,
   updateWeightRmsMax,
 } from './limits.ts'
-export { type Backend, type Product, plainBackend } from './models/backend.ts'
-export { type JaxModule, jaxBackend } from './models/jax-backend.ts'
+export { type Backend, plainBackend } from './models/backend.ts'
+export { jaxBackend } from './models/jax-backend.ts'
 export { models } from './models/named-models.ts'
 export { type OptimiserName, optimisers } from './models/optimiser.ts'
 export { vectorBackend } from './models/vector-backend.ts'
@@ -116,27 +98,18 @@ export {
   networkFromWeights,
   parameterCount,
 } from './network.ts'
-export {
-  type Model,
-  type ModelFault,
-  modelFromFile,
-  modelToFile,
-} from './own-model/model.ts'
+export { type Model, modelFromFile, modelToFile } from './own-model/model.ts'
 export { modelCheckpointPath } from './own-model/model-checkpoint.ts'
-export type { ModelCompression } from './own-model/model-compression.ts'
 export { runModelCoordinator } from './own-model/model-coordinator.ts'
 export type {
   ModelCoordinatorOptions,
   ModelEvent,
   ModelOutcome,
   ModelPlan,
-  ModelPrivacy,
-  ModelRound,
   RoundGaps,
 } from './own-model/model-events.ts'
 export { runModelWorker } from './own-model/model-work.ts'
 export type { ModelTask, ModelWorkerOptions } from './own-model/model-worker-options.ts'
-export type { WorkerDemands } from './own-model/worker-demands.ts'
 export type { StageOptions, StageWeights } from './pipeline/dense-stage.ts'
 export { localStage } from './pipeline/local-stage.ts'
 export {
@@ -152,12 +125,9 @@ export type { Prio3Engine } from './prio3/engines/program.ts'
 export {
   Prio3SumVec,
   type ReportFault,
-  type SumVecCheck,
   type SumVecOptions,
   type SumVecReport,
 } from './prio3/prio3-sum-vec.ts'
-export type { ExamplePrivacy } from './privacy/example-privacy.ts'
-export type { GradientRequest } from './privacy/gradient-request.ts'
 export {
   noiseFor,
   type PrivacyBudget,
@@ -167,90 +137,39 @@ export {
 export type { GaussianSteps } from './privacy/renyi.ts'
 export type { SkellamSteps } from './privacy/skellam.ts'
 export {
-  type Contribution,
   checkReceipt,
   issueReceipts,
   type OwnPart,
   type ProvenReceipt,
-  type ReceiptFault,
   type RoundReceipt,
-  type Sampling,
 } from './receipts/round-receipt.ts'
-export { ChangeClip, type ChangeClipOptions } from './robust/change-clip.ts'
+export { ChangeClip } from './robust/change-clip.ts'
 export { combineRobustly, type RobustRule, robustRules } from './robust/rules.ts'
-export type { RoundResult, SwarmEvent, TaskParameters, WorkerEvent } from './rounds/events.ts'
-export {
-  Aggregation,
-  type AggregationFault,
-  type TakeFault,
-} from './secure-aggregation/aggregation.ts'
-export type { AttendanceFault, ConsentsFault } from './secure-aggregation/attendance.ts'
-export {
-  AggregationMember,
-  type MemberFault,
-  type MemberOptions,
-} from './secure-aggregation/member.ts'
-export type {
-  AggregationTerms,
-  Attendance,
-  Consents,
-  OpenedShares,
-  SealedShares,
-  SharesOffer,
-} from './secure-aggregation/messages.ts'
-export type { Neighbourhoods } from './secure-aggregation/neighbourhood.ts'
-export {
-  type MeanChange,
-  meanOfSum,
-  quantise,
-  type SumFault,
-  type ValueScale,
-} from './secure-aggregation/quantise.ts'
-export type { RecoveryFault } from './secure-aggregation/recovery.ts'
-export type { Roster, RosterFault } from './secure-aggregation/roster.ts'
+export type { RoundResult, SwarmEvent, WorkerEvent } from './rounds/events.ts'
+export { Aggregation } from './secure-aggregation/aggregation.ts'
+export { AggregationMember } from './secure-aggregation/member.ts'
+export type { AggregationTerms, Attendance, Consents } from './secure-aggregation/messages.ts'
+export { meanOfSum, quantise, type ValueScale } from './secure-aggregation/quantise.ts'
+export type { Roster } from './secure-aggregation/roster.ts'
 export { SeededRandom, splitMix64 } from './seeded-random.ts'
-export { ControlVariates, type LocalSteps } from './sessions/control-variates.ts'
-export {
-  type DeviceFault,
-  type DeviceLimits,
-  type DeviceState,
-  deviceFault,
-} from './sessions/device.ts'
-export {
-  FederatedRound,
-  type FederatedRoundOptions,
-  type RoundBeginning,
-  type RoundFault,
-  type RoundUpdate,
-} from './sessions/federated-round.ts'
+export { ControlVariates } from './sessions/control-variates.ts'
+export { type DeviceState, deviceFault } from './sessions/device.ts'
+export { FederatedRound, type RoundUpdate } from './sessions/federated-round.ts'
 export {
   type Candidate,
   FederatedSession,
-  type FLConfig,
   type FLSession,
   type FLStatus,
   type SessionProgress,
 } from './sessions/federated-session.ts'
-export {
-  type OptimiserMemory,
-  ServerOptimiser,
-  type ServerOptimiserOptions,
-  type Strategy,
-  strategies,
-} from './sessions/server-optimiser.ts'
-export { partitionByLabel, partitionIid, type Shard, shardRange } from './shard.ts'
+export { ServerOptimiser, type Strategy, strategies } from './sessions/server-optimiser.ts'
+export { partitionByLabel, partitionIid, shardRange } from './shard.ts'
 export type { StatementSigner } from './statement-signer.ts'
-export {
-  type NetworkFileFault,
-  type NetworkForm,
-  networkFromFile,
-  networkToFile,
-} from './tensors/network-file.ts'
+export { networkFromFile, networkToFile } from './tensors/network-file.ts'
 export { networkToOnnx } from './tensors/onnx-file.ts'
 export {
   decodeSafetensors,
   encodeSafetensors,
-  type SafetensorsFault,
   type Tensor,
   type TensorType,
 } from './tensors/safetensors.ts'

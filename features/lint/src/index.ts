@@ -10,20 +10,15 @@
  */
 
 export { type LintOptions, lint } from './lint.ts'
+export type { CheckStatus } from './model/results.ts'
 export {
-  type CheckStatus,
   type LintCheck,
   type LintIssue,
-  type LintPlace,
   type LintResults,
   type PassOptions,
   passes,
   type Severity,
-  type SkippedFile,
-  severities,
-  type WaivedIssue,
 } from './model/results.ts'
-export type { LintRuleInfo } from './model/rule.ts'
 export type { LintSources } from './reading/own-agent.ts'
 export { lintRules } from './rules/all-rules.ts'
 export { type SarifOptions, toSarif } from './sarif.ts'

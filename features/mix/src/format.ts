@@ -66,22 +66,6 @@ export const curveMixFormat: MixFormat = formatOf(
   },
 )
 
-export class CurveMixKeyPair implements MixKeyPair {
-  readonly #pair: XWingOpener['curve']
-
-  constructor(pair: XWingOpener['curve']) {
-    this.#pair = pair
-  }
-
-  get publicKey(): Uint8Array {
-    return this.#pair.publicKey
-  }
-
-  decapsulate(ciphertext: Uint8Array): Uint8Array | undefined {
-    return curveSecret(this.#pair, ciphertext, new Uint8Array(curveSecretBytes))
-  }
-}
-
 /** Writes the secret of `curveMixFormat` to `target`, and returns that. Undefined if the ciphertext is not acceptable. */
 export function curveSecret(
   pair: XWingOpener['curve'],

@@ -11,14 +11,11 @@
 export {
   type Attester,
   type AttesterOptions,
-  type EvidenceDemand,
   type EvidenceSource,
   machineAttester,
 } from './attester.ts'
-export { AttestationError, type AttestationErrorCode } from './errors.ts'
 export { replayEventLog } from './event-log.ts'
 export {
-  type Attested,
   type Evidence,
   type EvidenceFault,
   type EvidenceKind,
@@ -29,5 +26,5 @@ export {
   type Weakness,
   weaknesses,
 } from './evidence.ts'
-export { challengeTpm, type Endorsement, type TpmChallenge } from './tpm-credential.ts'
+export { challengeTpm } from './tpm-credential.ts'
 export { verifyEvidence } from './verify-evidence.ts'

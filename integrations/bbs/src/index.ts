@@ -23,7 +23,6 @@ export {
   headerOf,
   messagesOf,
   proofBytesOf,
-  type Showing,
 } from './credential-scheme.ts'
 export { dayMs, earlyMs } from './limits.ts'
 export { type BbsThread, bbsThread } from './start-thread.ts'

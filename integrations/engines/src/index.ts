@@ -25,9 +25,9 @@
  * ```
  */
 export { engineKeepers } from './engine-keepers.ts'
-export { EngineError, type EngineErrorCode } from './errors.ts'
-export { type KeyValuesOptions, openKeyValues } from './key-values/open-key-values.ts'
-export type { MailEngine, Taking } from './mail-engine.ts'
-export { type NatsOptions, nats } from './nats.ts'
+export { EngineError } from './errors.ts'
+export { openKeyValues } from './key-values/open-key-values.ts'
+export type { MailEngine } from './mail-engine.ts'
+export { nats } from './nats.ts'
 export { openEngine } from './open-engine.ts'
-export { type RedisOptions, redis } from './redis.ts'
+export { redis } from './redis.ts'

@@ -13,17 +13,7 @@
  * await nnp.send(agent, 'forward-data', { layer: 0, values: new Float32Array([0.5, -1]) })
  * ```
  */
-export { GatewayError, type GatewayErrorCode } from './errors.ts'
-export {
-  type MetricsServer,
-  type MetricsServerOptions,
-  serveMetrics,
-} from './metrics-server.ts'
-export type { NnpDataType } from './nnp-connection.ts'
-export {
-  type NnpEndpoint,
-  type NnpEndpointOptions,
-  nnpEndpoint,
-  nnpPorts,
-} from './nnp-endpoint.ts'
-export type { NnpAdmission, NnpCandidate, NnpGrant, NnpParts, NnpPeer } from './nnp-ports.ts'
+export { GatewayError } from './errors.ts'
+export { type MetricsServer, serveMetrics } from './metrics-server.ts'
+export { type NnpEndpoint, nnpEndpoint } from './nnp-endpoint.ts'
+export type { NnpAdmission, NnpParts } from './nnp-ports.ts'

@@ -12,11 +12,6 @@ import { nnpConnectionsMax } from './limits.ts'
 import { candidateOf, NnpConnection, type NnpDataType } from './nnp-connection.ts'
 import type { NnpParts, NnpPeer } from './nnp-ports.ts'
 
-/**
- * The usual ports of the protocol: 8443, and 8444 for a second network on the same machine.
- */
-export const nnpPorts = [8443, 8444] as const
-
 /** Options of `nnpEndpoint`. */
 export interface NnpEndpointOptions extends Omit<NnpParts, 'logger'> {
   readonly logger?: Logger

@@ -16,11 +16,4 @@
  * // prints: root ed25519
  * ```
  */
-export { KeystoreError, type KeystoreErrorCode } from './errors.ts'
-export {
-  type KeyPlace,
-  type KeyPlaceName,
-  type KeyPlaceParts,
-  keyPlaceNames,
-  openKeyProvider,
-} from './key-place.ts'
+export { type KeyPlace, openKeyProvider } from './key-place.ts'

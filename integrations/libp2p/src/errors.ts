@@ -2,7 +2,7 @@
 // docs/reference/errors.md lists all codes and what to do about each.
 
 import { MyelinError } from '@myelin/base'
-import { importOptional, optionalParts } from '@myelin/base/optional'
+import { importOptional } from '@myelin/base/optional'
 import { type OptionCheck, optionCheck } from '@myelin/base/options'
 
 /** The codes of `Libp2pError`. */
@@ -18,14 +18,6 @@ export type Libp2pErrorCode =
 
 /** An error of this package. Its `code` is one of `Libp2pErrorCode`. */
 export class Libp2pError extends MyelinError<Libp2pErrorCode> {}
-
-/**
- * The packages that a node needs, in the form that `npm install` takes. They are optional: Myelin's
- * own sessions need none of them.
- */
-export const libp2pPackages: readonly string[] = Object.entries(optionalParts.libp2p).map(
-  ([name, range]) => `${name}@${range.replace('^', '')}`,
-)
 
 /**
  * Loads a module that needs libp2p. Throws `LIBP2P_PACKAGE` with the command that installs the

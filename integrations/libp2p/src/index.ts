@@ -8,12 +8,10 @@ import { preloadLibp2p } from './optional-packages.ts'
 import type { P2PConfig } from './p2p-config.ts'
 import type { P2PNode, P2PNodeParts } from './p2p-node.ts'
 
-export { Libp2pError, type Libp2pErrorCode, libp2pPackages } from './errors.ts'
-export type { NatStatus } from './nat-status.ts'
 export type { P2PConfig, RelayLimits } from './p2p-config.ts'
-export type { P2PEvent, P2PNode, P2PNodeParts, P2PPeer } from './p2p-node.ts'
-export { type PeerCertificateFault, peerOfCertificate } from './peer-certificate.ts'
-export { decodePeerKey, type PeerKey, type PeerKeyFault } from './peer-key.ts'
+export type { P2PEvent, P2PNode, P2PNodeParts } from './p2p-node.ts'
+export { peerOfCertificate } from './peer-certificate.ts'
+export { decodePeerKey } from './peer-key.ts'
 
 /**
  * Starts a libp2p node for an agent. Throws `LIBP2P_PACKAGE` where libp2p is not installed, and

@@ -20,14 +20,13 @@ export {
 } from './bytes.ts'
 export { withDeadline as withCheckedDeadline } from './checked-deadline.ts'
 export { choreClock } from './chore-clock.ts'
-export { type Containment, containedClock, containmentOf } from './contained-clock.ts'
+export { containedClock, containmentOf } from './contained-clock.ts'
 export { type DeadlineOptions, sleep, stoppable, withDeadline } from './deadline.ts'
 export { atEndOfTurn } from './end-of-turn.ts'
 export {
   assert,
   assertLimits,
   BaseError,
-  type BaseErrorCode,
   causeSeparator,
   describeError,
   type ErrorDetails,
@@ -42,13 +41,8 @@ export { jsonDepthMax, kib, mib, packetPayloadBytesMax, recordBytesMax } from '.
 export { LineReader, readLines } from './line-reader.ts'
 export {
   type Counter,
-  type Gauge,
   type Histogram,
-  type HistogramOptions,
   type MetricFamily,
-  type MetricKind,
-  type MetricOptions,
-  type MetricSample,
   Metrics,
   openMetricsType,
   type Reading,
@@ -67,7 +61,6 @@ export {
   type Timer,
   type Tracer,
   type TraceSpan,
-  type TraceSpanOptions,
 } from './ports.ts'
 export { checkedPredicate, checkedVerdict } from './predicate.ts'
 export { readDuration, readSize } from './quantity.ts'

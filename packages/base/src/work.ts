@@ -1,3 +1,3 @@
 // What features with heavy libraries share. A plain agent loads none of it.
 
-export { serveWork, type WorkOptions, type WorkTasks, WorkThread } from './work-thread.ts'
+export { serveWork, WorkThread } from './work-thread.ts'

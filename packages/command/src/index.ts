@@ -70,7 +70,7 @@ export {
 export { readFileStart, readInputFile, readProof } from './proof-file.ts'
 export type { ServiceContext, ServiceHost } from './service-host.ts'
 export { StopRequest, tellingStop } from './stop-request.ts'
-export { printKeys, printStored, rawOption, type StoredValue, storedLine } from './stored-value.ts'
+export { printKeys, printStored, rawOption, storedLine } from './stored-value.ts'
 export { chartLines } from './terminal/chart.ts'
 export { liveBlock } from './terminal/live-block.ts'
 export {

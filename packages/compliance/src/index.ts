@@ -1,5 +1,4 @@
 /** Maps the controls of compliance frameworks to mechanisms of Myelin. Programs get it from `myelin`. */
 
-export { complianceTables } from './compliance-page.ts'
-export { type Control, type Framework, frameworks } from './frameworks.ts'
-export { type Mechanism, type MechanismName, mechanisms } from './mechanisms.ts'
+export { type Control, frameworks } from './frameworks.ts'
+export { type Mechanism, mechanisms } from './mechanisms.ts'

@@ -21,13 +21,8 @@
  * console.log(node.role) // prints: leader
  * ```
  */
-export {
-  type DagCodecFault,
-  decodeDagMessage,
-  decodeDagRecord,
-  encodeDagMessage,
-} from './dag/codec.ts'
-export { DagNode, type DagParts } from './dag/dag-node.ts'
+export { decodeDagMessage, decodeDagRecord, encodeDagMessage } from './dag/codec.ts'
+export { DagNode } from './dag/dag-node.ts'
 export {
   type Budget,
   decodeBudget,
@@ -39,28 +34,12 @@ export {
   keyOf,
   readKey,
 } from './dag/holdings.ts'
-export type { DagRule } from './dag/intake.ts'
-export type {
-  DagEvidence,
-  DagFault,
-  DagMessage,
-  DagRecord,
-  DagVote,
-  Decided,
-  Vertex,
-  VertexId,
-} from './dag/messages.ts'
-export { type DagOptions, dagDefaults } from './dag/options.ts'
-export type { DagOutgoing, DagReady, Outcome } from './dag/output.ts'
-export {
-  type ClaimOptions,
-  DagReplica,
-  type DagReplicaParts,
-  type DagStatus,
-  type DagTransport,
-} from './dag/replica.ts'
+export type { DagEvidence, DagMessage, DagRecord, Decided, Vertex } from './dag/messages.ts'
+export { type DagOptions } from './dag/options.ts'
+export type { DagReady, Outcome } from './dag/output.ts'
+export { type ClaimOptions, DagReplica } from './dag/replica.ts'
 export { isDecidedBy, isVertexBy } from './dag/signer.ts'
-export { ConsensusError, type ConsensusErrorCode } from './errors.ts'
+export { ConsensusError } from './errors.ts'
 export {
   largeProposalBytes,
   proposalGroupBytesMax,
@@ -73,39 +52,22 @@ export {
   decodePbftRecord,
   encodePbftMessage,
   encodePbftRecord,
-  type PbftCodecFault,
 } from './pbft/codec.ts'
 export type {
   Batch,
   Certificate,
-  Digest,
   Evidence,
-  NewView,
-  PbftFault,
   PbftMessage,
   PbftRecord,
-  Request,
-  Signed,
-  Statement,
   ViewChange,
   Vote,
 } from './pbft/messages.ts'
-export { type PbftOptions, pbftDefaults } from './pbft/options.ts'
-export type { Execution, Outgoing, PbftReady, PbftResult } from './pbft/output.ts'
-export { PbftNode, type PbftParts } from './pbft/pbft-node.ts'
+export { type PbftOptions } from './pbft/options.ts'
+export type { Execution, Outgoing, PbftReady } from './pbft/output.ts'
+export { PbftNode } from './pbft/pbft-node.ts'
 export { faultyMax, quorumOf } from './pbft/quorum.ts'
-export {
-  PbftReplica,
-  type PbftReplicaOptions,
-  type PbftReplicaParts,
-  type PbftStatus,
-  type PbftTransport,
-} from './pbft/replica.ts'
-export {
-  type PbftKeys,
-  PbftSigner,
-  type PbftSignerParts,
-} from './pbft/signer.ts'
+export { PbftReplica } from './pbft/replica.ts'
+export { type PbftKeys, PbftSigner } from './pbft/signer.ts'
 export {
   decodeMessage,
   encodeMessage,
@@ -116,13 +78,11 @@ export {
   writeHardState,
   writeSnapshotMark,
 } from './raft/codec.ts'
-export type { ProposalFault } from './raft/leadership.ts'
 export {
   type ChangeFault,
   changeMembership,
   changeSimply,
   enterJoint,
-  isJoint,
   isVoter,
   leaveJoint,
   type MemberChange,
@@ -139,41 +99,31 @@ export type {
   HardState,
   LogPlace,
   Message,
-  ReadId,
   ReadState,
   SnapshotMark,
 } from './raft/messages.ts'
 export { isAtLeast } from './raft/messages.ts'
 export { type RaftOptions, raftDefaults } from './raft/options.ts'
 export type { Ready } from './raft/outbox.ts'
-export type { Progress, ProgressState } from './raft/progress.ts'
-export { committedIndex, type VoteOutcome, voteOutcome } from './raft/quorum.ts'
-export {
-  RaftNode,
-  type RaftParts,
-  type Role,
-  type SavedState,
-} from './raft/raft-node.ts'
+export type { Progress } from './raft/progress.ts'
+export { committedIndex, voteOutcome } from './raft/quorum.ts'
+export { RaftNode, type Role, type SavedState } from './raft/raft-node.ts'
 export { lostReplica, restoredReplica } from './replica/lost-replica.ts'
 export { memoryStorage } from './replica/memory-storage.ts'
 export type {
   CommandOrigin,
-  CommandSender,
-  Lookahead,
   MemberLinks,
   ReplicaStorage,
-  ReplicaTransport,
   SavedReplica,
   Saving,
   Snapshot,
   StateMachine,
 } from './replica/ports.ts'
 export { Replica } from './replica/replica.ts'
-export type { ReplicaOptions, ReplicaParts, ReplicaStatus } from './replica/replica-parts.ts'
+export type { ReplicaStatus } from './replica/replica-parts.ts'
 export {
   decodeResult,
   encodeCommand,
-  type RequiredLock,
   type StoreCommand,
   type StoreRequest,
   type StoreResult,
@@ -189,9 +139,9 @@ export {
   memoryValues,
 } from './store/key-values.ts'
 export { recoveredReplica, replayedStore } from './store/recovered-store.ts'
-export { SharedStore, type SharedStoreParts } from './store/shared-store.ts'
+export { SharedStore } from './store/shared-store.ts'
 export { StoreMember, type StoreMemberParts } from './store/store-member.ts'
-export type { StoredLock, StoredValue } from './store/store-state.ts'
+export type { StoredValue } from './store/store-state.ts'
 export type { Term } from './store/terms.ts'
 export { TimedStore } from './store/timed-store.ts'
 export type { ValueChange, ValueReader } from './store/value-change.ts'

@@ -15,10 +15,10 @@ export {
   sealApart,
   xchacha20Poly1305,
 } from './ciphers/aead.ts'
-export { type AeadRaceOptions, fasterAead } from './ciphers/aead-choice.ts'
+export { fasterAead } from './ciphers/aead-choice.ts'
 export { fillAesKeystream } from './ciphers/aes-keystream.ts'
 export { addChaCha20 } from './ciphers/chacha-stream.ts'
-export { CryptoError, type CryptoErrorCode } from './errors.ts'
+export { CryptoError } from './errors.ts'
 export { isFipsMode, refuseInFipsMode } from './fips-mode.ts'
 export {
   blake2b,
@@ -29,7 +29,6 @@ export {
   hkdfExpand,
   hkdfExtract,
   hmac,
-  type PassphraseOptions,
   pbkdf2,
   sha3,
   sha256,
@@ -51,14 +50,7 @@ export {
   verifyMerkleRange,
 } from './hashes/merkle.ts'
 export { Sha256Prefix } from './hashes/sha256-prefix.ts'
-export {
-  type ChangedTile,
-  type HashSource,
-  nodesOf,
-  TileTree,
-  tileHeight,
-  tileWidth,
-} from './hashes/tile-tree.ts'
+export { type HashSource, nodesOf, TileTree, tileHeight, tileWidth } from './hashes/tile-tree.ts'
 export {
   aeadTagBytes,
   ed25519PublicBytes,
@@ -87,21 +79,9 @@ export {
 } from './limits.ts'
 export { CipherState } from './noise/cipher-state.ts'
 export type { HandshakeOptions } from './noise/handshake-options.ts'
-export {
-  HandshakeState,
-  type NoiseFault,
-  type TransportCiphers,
-} from './noise/handshake-state.ts'
-export { type HandshakePattern, parsePattern, patternNames, type Token } from './noise/patterns.ts'
-export {
-  type NoiseCipher,
-  type NoiseDh,
-  type NoiseKem,
-  type NoiseKemKeyPair,
-  type NoiseKeyPair,
-  type NoiseProtocol,
-  parseProtocolName,
-} from './noise/protocol-name.ts'
+export { HandshakeState, type TransportCiphers } from './noise/handshake-state.ts'
+export { type HandshakePattern, parsePattern, patternNames } from './noise/patterns.ts'
+export { type NoiseKem, type NoiseKeyPair, parseProtocolName } from './noise/protocol-name.ts'
 export type { XWingOpener } from './public-keys/busy-xwing.ts'
 export {
   Ed25519KeyPair,
@@ -110,10 +90,9 @@ export {
   verifyEd25519Apart,
   verifyEd25519Once,
 } from './public-keys/ed25519.ts'
-export { type HpkeContext, hpkeOverheadBytes, openHpke, sealHpke } from './public-keys/hpke.ts'
+export { hpkeOverheadBytes, openHpke, sealHpke } from './public-keys/hpke.ts'
 export {
   type HpkeKdf,
-  type HpkeSecrets,
   hpkeExpand,
   hpkeExtract,
   hpkeSchedule,
@@ -126,15 +105,9 @@ export {
   decodeSpki,
   encodePkcs8,
   encodeSpki,
-  type RawKeyKind,
 } from './public-keys/key-encoding.ts'
 export { MlDsa87KeyPair, verifyMlDsa44, verifyMlDsa65, verifyMlDsa87 } from './public-keys/mldsa.ts'
-export {
-  type Encapsulation,
-  encapsulateMlKem768,
-  MlKem768KeyPair,
-  MlKem768PublicKey,
-} from './public-keys/mlkem.ts'
+export { encapsulateMlKem768, MlKem768KeyPair, MlKem768PublicKey } from './public-keys/mlkem.ts'
 export { isAcceptableP256, P256KeyPair, verifyEcdsaP256 } from './public-keys/p256.ts'
 export { isP256Static, P256StaticKey, p256PointOf } from './public-keys/p256-static.ts'
 export { isAcceptableX25519, X25519KeyPair } from './public-keys/x25519.ts'

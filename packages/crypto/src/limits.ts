@@ -20,7 +20,6 @@ export const mlKem768PublicBytes = 1184
 export const mlKem768CiphertextBytes = 1088
 export const mlKem768SeedBytes = 64
 export const mlKem768DecapsulationKeyBytes = 2400
-export const mlKemSharedBytes = 32
 
 /** draft-connolly-cfrg-xwing-kem §5.1: the part of ML-KEM-768, then that of X25519. */
 export const xWingPublicBytes = mlKem768PublicBytes + x25519Bytes

@@ -23,30 +23,20 @@
 
 export { type BackoffOptions, backoffMs } from '@myelin/base'
 export type { Agent } from './agent.ts'
-export { judgeOf, type MailParts } from './agent-mail.ts'
+export { judgeOf } from './agent-mail.ts'
 export type { PeerTarget } from './connections/address-book.ts'
 export { AddressBook, type KnownPeer, type Meeting } from './connections/address-book.ts'
-export {
-  CircuitBreaker,
-  type CircuitOptions,
-  type CircuitState,
-} from './connections/circuit-breaker.ts'
+export { type CircuitOptions } from './connections/circuit-breaker.ts'
 export { type CloseOptions, closeRules } from './connections/closing.ts'
 export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
-export type { ConnectOptions } from './connections/dialer.ts'
 export type { HandshakeCounts } from './connections/handshake-limiter.ts'
-export type { HealthFault } from './connections/health.ts'
-export { Keeper, type KeeperParts, type KeepOptions } from './connections/keeper.ts'
-export { messageLimitOf, messageLimitText } from './connections/message-limit.ts'
+export { Keeper, type KeepOptions } from './connections/keeper.ts'
+export { messageLimitText } from './connections/message-limit.ts'
 export { isNearAddress } from './connections/near-address.ts'
 export type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
-export type { EvictionReason, PoolOptions, PoolStats } from './connections/pool.ts'
+export type { PoolOptions, PoolStats } from './connections/pool.ts'
 export { isCallable, onlyCamouflagedEntry, onlyMixesEntry } from './connections/record-entries.ts'
-export {
-  parseRelayAddress,
-  type RelayAddress,
-  relayAddressText,
-} from './connections/relay-address.ts'
+export { parseRelayAddress, relayAddressText } from './connections/relay-address.ts'
 export type {
   ContractCalls,
   ContractHandle,
@@ -59,43 +49,30 @@ export type {
 export { acceptContracts, acceptMeshContracts } from './contracts/contract-members.ts'
 export type {
   DatagramChannel,
-  DatagramStats,
   GroupOptions,
-  GroupStats,
   MulticastGroup,
   OwnedGroup,
-  ReceivedDatagram,
-  ReceivedFromGroup,
 } from './datagrams/ports.ts'
-export type { DeliveryCounts } from './delivery/delivery-receiver.ts'
-export type { OutboxOptions } from './delivery/delivery-sender.ts'
 export { FabricError, type FabricErrorCode, failureOfNumber, Refusal } from './errors.ts'
 export { type AboutHandler, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
 export type { Expulsion } from './fabric-peers.ts'
-export { Failover, type FailoverOptions, type PeerChoice } from './failover.ts'
+export { Failover, type PeerChoice } from './failover.ts'
 export { HolePorts } from './holes/hole-ports.ts'
-export {
-  type AgentNat,
-  HolePunching,
-  type HolePunchingParts,
-  type PunchOutcome,
-} from './holes/hole-punching.ts'
+export { type AgentNat, HolePunching, type PunchOutcome } from './holes/hole-punching.ts'
 export { HoleTransport, holesAddress } from './holes/hole-transport.ts'
-export type { NatReport, NatType } from './holes/nat-type.ts'
+export type { NatReport } from './holes/nat-type.ts'
 export type { Router } from './holes/port-control.ts'
 export type { PunchWay } from './holes/punch.ts'
 export { unsubscribedMs } from './limits.ts'
 export { isCancelledLetter, MailCancellation } from './mailbox/cancellation.ts'
 export { isExpiredLetter } from './mailbox/dead-letters.ts'
-export type { MailJudge } from './mailbox/incoming.ts'
 export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
 export {
   decodeMail,
   decodeMailBatch,
   encodeMail,
   encodeMailBatch,
-  type MailFault,
   mailEpochBytes,
   mailIdBytes,
   mailOverheadBytes,
@@ -103,16 +80,10 @@ export {
 export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export type { MailOptions } from './mailbox/mail-options.ts'
 export { decodeMails, MailPack } from './mailbox/mail-pack.ts'
-export { Mailbox, type MailboxParts } from './mailbox/mailbox.ts'
+export { Mailbox } from './mailbox/mailbox.ts'
 export { MemoryMailStore } from './mailbox/memory-store.ts'
-export {
-  joinCosts,
-  type RouteCost,
-  type RoutePreference,
-  routePreferences,
-  scoreOf,
-} from './mailbox/navigator.ts'
-export type { PathExplanation, PathWish } from './mailbox/path-choice.ts'
+export { joinCosts, type RouteCost, type RoutePreference, scoreOf } from './mailbox/navigator.ts'
+export type { PathExplanation } from './mailbox/path-choice.ts'
 export { tooLargeForPath } from './mailbox/path-faults.ts'
 export {
   type DeadLetter,
@@ -121,13 +92,11 @@ export {
   type LaneName,
   type Mail,
   type MailBatch,
-  type MailPath,
   type MailPathName,
   type MailStore,
   mailPathNames,
   mailPriorities,
   type OutboxLane,
-  type PathState,
   type ReadLimits,
   type ReceiptLevel,
   receiptLevels,
@@ -137,15 +106,10 @@ export {
 export type { MailReader, ReaderOptions, TakenMail } from './mailbox/reader.ts'
 export { openReceipt, type Receipt, type ReceiptTerms, verifyReceipt } from './mailbox/receipt.ts'
 export {
-  mailDigest,
   openReceipts,
-  type ReceiptBatch,
-  type ReceiptContext,
   type ReceiptEntry,
   type ReceiptFault,
   type ReceiptReason,
-  type ReceiptSigner,
-  receiptReasons,
   signReceipts,
 } from './mailbox/receipts.ts'
 export { standInMail } from './mailbox/stand-in.ts'
@@ -158,7 +122,7 @@ export type {
   AgentUdp,
   DeliveryStats,
 } from './member-groups.ts'
-export type { Audience, BroadcastOutcome, Subject, TellOptions } from './messages/audience.ts'
+export type { Audience, BroadcastOutcome, Subject } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable } from './messages/deliverable.ts'
 export { encodeAnswer } from './messages/deliverable.ts'
@@ -178,60 +142,40 @@ export type {
 } from './messages/message.ts'
 export { reply, TypedReply } from './messages/message.ts'
 export { encodePayload } from './messages/posting.ts'
-export { type MemoryPressure, Shedding, type SheddingCounts } from './messages/shedding.ts'
+export { type MemoryPressure, Shedding } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
 export type { QueueReaderOptions, ReaderGap } from './reading/read-queue.ts'
-export type { MessageReader, NextOptions } from './reading/reader.ts'
+export type { MessageReader } from './reading/reader.ts'
 export {
   fetchFromRelays,
   handOverBy,
   type RelayAgent,
-  type RelayKeepersParts,
   registerRelayTypes,
   relayKeepers,
   serveAsRelay,
 } from './relay/agent-relays.ts'
-export { MailRelay, type MailRelayParts, type RelayCounts } from './relay/mail-relay.ts'
+export { MailRelay, type MailRelayParts } from './relay/mail-relay.ts'
 export {
   decodeParcel,
   encodeParcel,
   type MailKeeper,
   type MailKeepers,
   type Parcel,
-  type ParcelEntry,
-  type ParcelFault,
   parcelIdOf,
 } from './relay/parcel.ts'
 export { RecordBook } from './relay/record-book.ts'
-export { RecordSearch, type RecordSearchParts } from './relay/record-search.ts'
-export type { QuotaFault, RelayLimits } from './relay/relay-quota.ts'
-export {
-  type SealedIntakeFault,
-  type SealedIntakeParts,
-  takeSealedMail,
-} from './relay/sealed-intake.ts'
+export { RecordSearch } from './relay/record-search.ts'
+export { type SealedIntakeFault, takeSealedMail } from './relay/sealed-intake.ts'
 export { type SealedPathParts, sealedPath } from './relay/sealed-path.ts'
 export { anonymousSender, unwrapMail, wrapMail } from './relay/wrapped-mail.ts'
 export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'
-export {
-  Coordinator,
-  type CoordinatorEvent,
-  type CoordinatorOptions,
-  type WorkerInfo,
-} from './tasks/coordinator.ts'
-export {
-  type CoordinatorClient,
-  connectCoordinator,
-  type WorkerAgent,
-  type WorkLoopOptions,
-  workLoop,
-} from './tasks/coordinator-client.ts'
+export { Coordinator, type CoordinatorEvent } from './tasks/coordinator.ts'
+export { connectCoordinator, type WorkerAgent, workLoop } from './tasks/coordinator-client.ts'
 export { refuseDispatcher } from './tasks/dispatchers.ts'
-export { type BoardCounts, type ReportVerdict, TaskBoard } from './tasks/task-board.ts'
+export { TaskBoard } from './tasks/task-board.ts'
 export { type GapListener, type Gaps, withGap } from './topics/gaps.ts'
 export type {
   Publication,
-  PublicationGap,
   PublicationHandler,
   PublishOptions,
   PublishOutcome,
@@ -253,8 +197,4 @@ export {
 } from './topics/topic.ts'
 export { encodeTunnelHead, TunnelReader } from './tunnels/tunnel-head.ts'
 export { type TunnelBase, tunnelStream } from './tunnels/tunnel-stream.ts'
-export {
-  type TunnelCounts,
-  type TunnelParts,
-  Tunnels,
-} from './tunnels/tunnels.ts'
+export { type TunnelParts, Tunnels } from './tunnels/tunnels.ts'

@@ -3,7 +3,6 @@
  */
 export {
   type AgentId,
-  type AgentIdFault,
   agentIdOf,
   parseAgentId,
   publicKeyOf,
@@ -31,13 +30,13 @@ export {
 export { IdentityError, type IdentityErrorCode } from './errors.ts'
 export { type KeyFileOptions, loadAgentKeys, saveAgentKeys } from './key-file.ts'
 export { type FileKeysOptions, fileKeys } from './keys/file-keys.ts'
-export { type HomeKeyFile, openHomeKey } from './keys/home-key.ts'
+export { openHomeKey } from './keys/home-key.ts'
 export { openOrMake } from './keys/key-document.ts'
 export { readStoredKey, type StoredKey } from './keys/key-encryption.ts'
 export { checkKeyLabel } from './keys/key-label.ts'
 export { MemoryKey } from './keys/memory-key.ts'
 export { sealHome, sealingPassphrase } from './keys/provider-seal.ts'
-export { type PublicKey, publicKeyFrom } from './keys/public-key.ts'
+export { publicKeyFrom } from './keys/public-key.ts'
 export { encryptPlainSecret, isSealedSecret, openSecret, sealSecret } from './keys/sealed-secret.ts'
 export {
   type KeyAlgorithm,
@@ -46,21 +45,9 @@ export {
   keyAlgorithms,
   type SigningKey,
 } from './keys/signing-key.ts'
-export {
-  type IdentityKey,
-  ownerOfStaticKey,
-  type StaticKeyFile,
-  sealStaticKey,
-  unsealStaticKey,
-} from './keys/static-key-file.ts'
-export { batchEnvelopesMax, mailNeverMs, sealedMailSkewMs } from './limits.ts'
-export {
-  type MailKeyFile,
-  MailKeys,
-  mailKeyId,
-  mailKeyIdBytes,
-  mailKeyOf,
-} from './mail/mail-keys.ts'
+export { ownerOfStaticKey, sealStaticKey, unsealStaticKey } from './keys/static-key-file.ts'
+export { batchEnvelopesMax, mailNeverMs } from './limits.ts'
+export { MailKeys, mailKeyId, mailKeyIdBytes, mailKeyOf } from './mail/mail-keys.ts'
 export {
   inspectSealedMail,
   openSealedMail,
@@ -95,8 +82,6 @@ export {
   type PeerRecord,
   type PeerRecordFault,
   type PeerRecordFields,
-  type RecordKey,
-  type RecordKeyAlgorithm,
   recordKeyAlgorithms,
   signPeerRecord,
 } from './peer-record.ts'
@@ -111,11 +96,10 @@ export {
   JoinTokenBook,
   type JoinTokenFault,
   type Redeemed,
-  type RedeemFault,
   type TokenRights,
 } from './trust/join-token.ts'
-export { MeshKey, type MeshKeyFault } from './trust/mesh-key.ts'
-export type { MeshMembership, MeshPassFault } from './trust/mesh-pass.ts'
+export { MeshKey } from './trust/mesh-key.ts'
+export type { MeshMembership } from './trust/mesh-pass.ts'
 export { changedRoles, holderEntry, issuerEntry, rolesOr } from './trust/new-entries.ts'
 export { decodeTokenText, encodeTokenText, type TokenTextFault } from './trust/token-text.ts'
 export {
@@ -124,6 +108,5 @@ export {
   type TrustChange,
   type TrustEntry,
   TrustStore,
-  type TrustWatcher,
   trustForm,
 } from './trust/trust-store.ts'

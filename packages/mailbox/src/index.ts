@@ -2,4 +2,4 @@
 
 export { LastingMailStore } from './lasting-mail-store.ts'
 export { countMail } from './mail-count.ts'
-export { MailDatabase, type MailDatabaseOptions } from './mail-database.ts'
+export { MailDatabase } from './mail-database.ts'

@@ -14,21 +14,8 @@ export {
   type FoundAgent,
   type FoundBy,
 } from './discovery/directory.ts'
-export {
-  type DnsSdFault,
-  decodeDnsSd,
-  encodeAnnouncement,
-  encodeQuestion,
-  type HeardAgent,
-  type HeardPacket,
-} from './discovery/dns-sd.ts'
-export {
-  type MdnsCounts,
-  type MdnsNetwork,
-  type MdnsParts,
-  mdns,
-  mdnsAddress,
-} from './discovery/mdns.ts'
+export { decodeDnsSd, encodeAnnouncement, encodeQuestion } from './discovery/dns-sd.ts'
+export { type MdnsNetwork, type MdnsParts, mdns } from './discovery/mdns.ts'
 export {
   type Announcement,
   type Discovery,
@@ -44,7 +31,6 @@ export {
   type Delivery,
   type GossipOptions,
   type GossipParts,
-  gossipDefaults,
   type Listener,
   type Verdict,
 } from './gossip/ports.ts'
@@ -52,32 +38,23 @@ export { Publisher, type PublisherParts } from './gossip/publisher.ts'
 export { everybody, everybodyTag, type TopicTag, tagOf, topicId } from './gossip/topic.ts'
 export { agentKey, type Key, nameKey, prefixKey, topicKey } from './kademlia/keys.ts'
 export type { MemberState } from './member-state.ts'
-export type { Accusation } from './membership/accusation.ts'
-export { ClaimBook, type ClaimFault } from './membership/claims.ts'
+export { ClaimBook } from './membership/claims.ts'
 export { presenceTopicsMax } from './membership/limits.ts'
-export { Membership, type MembershipFault } from './membership/membership.ts'
+export { Membership } from './membership/membership.ts'
 export {
   type Member,
   type MembershipEvent,
   type MembershipEventKind,
   type MembershipOptions,
   type MembershipParts,
-  membershipDefaults,
 } from './membership/ports.ts'
-export type { Presence, PresenceFields } from './membership/presence.ts'
-export {
-  type MembershipView,
-  openView,
-  signView,
-  type ViewedMember,
-  type ViewFault,
-} from './membership/signed-view.ts'
+export type { Presence } from './membership/presence.ts'
+export { type MembershipView, openView, signView } from './membership/signed-view.ts'
 export { nearestFirst } from './nearest.ts'
 export type { Position } from './position.ts'
 export { decodeOffer, encodeOffer, offerOf, type RelayOffer } from './relay-offer.ts'
-export { type DrawOptions, drawGraph, inOrder } from './topology/graph.ts'
-export { fitsName } from './topology/names.ts'
-export { type Graph, type Site, type TopologyShape, topologyShapes } from './topology/ports.ts'
+export { drawGraph, inOrder } from './topology/graph.ts'
+export { type Graph, type Site, type TopologyShape } from './topology/ports.ts'
 export { type PrefixRoute, prefixTable, routeByName } from './topology/prefix-table.ts'
-export { type Route, type RouteOptions, routesOf } from './topology/routes.ts'
-export { type TurnSubject, Turns } from './turns.ts'
+export { type Route, routesOf } from './topology/routes.ts'
+export { Turns } from './turns.ts'

@@ -35,35 +35,12 @@
  * ```
  */
 
-export {
-  type DatagramFault,
-  DatagramOpener,
-  type DatagramOpenerOptions,
-  DatagramSealer,
-  type DatagramSealerOptions,
-  type OpenedDatagram,
-} from './datagrams/datagram.ts'
-export {
-  DatagramBatch,
-  type DatagramMessagesFault,
-  readDatagramMessages,
-} from './datagrams/datagram-messages.ts'
-export {
-  closeCodes,
-  codeOfNumber,
-  explanations,
-  refusal,
-  SessionError,
-  type SessionErrorCode,
-} from './errors.ts'
+export { type DatagramFault, DatagramOpener, DatagramSealer } from './datagrams/datagram.ts'
+export { DatagramBatch, readDatagramMessages } from './datagrams/datagram-messages.ts'
+export { closeCodes, explanations, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 export { acceptSession, dialSession, refuseStream } from './establish.ts'
-export {
-  type Credentials,
-  type CredentialsFault,
-  credentialsOf,
-  decodeCredentials,
-} from './handshake/credentials.ts'
-export type { EarlyData, EarlyMessage } from './handshake/early-data.ts'
+export { type Credentials, credentialsOf, decodeCredentials } from './handshake/credentials.ts'
+export type { EarlyMessage } from './handshake/early-data.ts'
 export {
   type AwaitingAccept,
   type AwaitingFinish,
@@ -83,52 +60,41 @@ export {
   encodeHello,
   type Finish,
   type Hello,
-  type PayloadFault,
 } from './handshake/handshake-payload.ts'
 export type { Established, HandshakeContext, HandshakeStep } from './handshake/handshake-steps.ts'
 export { NewestRecords, type RecordMark } from './handshake/newest-records.ts'
 export { NonceCache } from './handshake/nonce-cache.ts'
 export type { OwnBinding } from './handshake/proof-parts.ts'
-export type { AwaitingConfirmation, AwaitingResumption } from './handshake/resumed-handshake.ts'
-export type { Resumption } from './handshake/resumption-secret.ts'
-export { Resumptions, type ResumptionsOptions, type Ticket } from './handshake/resumptions.ts'
-export { Lingering, type LingeringOptions } from './lingering.ts'
+export type { AwaitingConfirmation } from './handshake/resumed-handshake.ts'
+export { Resumptions, type Ticket } from './handshake/resumptions.ts'
+export { Lingering } from './lingering.ts'
 export { AnswerReader } from './messages/answer-reader.ts'
-export { Bandwidth, type BandwidthOptions, type Waiter } from './messages/bandwidth.ts'
-export { IncomingMessage, type MessageKind } from './messages/incoming.ts'
+export { Bandwidth } from './messages/bandwidth.ts'
+export { IncomingMessage } from './messages/incoming.ts'
 export { type Priority, priorities } from './messages/outbox.ts'
 export { RequestFailure } from './messages/request-failure.ts'
-export type { PartSink, RequestOptions } from './messages/requests.ts'
+export type { RequestOptions } from './messages/requests.ts'
 export type { ServedRequest } from './messages/served.ts'
 export {
   type Abilities,
   type Agreement,
   defaultAbilities,
   type Extension,
-  type HandshakePattern,
   handshakePatterns,
   needsScheme,
   type PlainSuite,
   protocolVersions,
   type RecordScheme,
-  type SchemeSuite,
   type SuiteName,
   suiteCiphers,
 } from './negotiation.ts'
-export {
-  type Binding,
-  type BindingFault,
-  checkBinding,
-  signBinding,
-} from './post-quantum/binding.ts'
+export { checkBinding, signBinding } from './post-quantum/binding.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
 export { Releases } from './releases.ts'
 export type { Redial } from './roaming/mover.ts'
 export type { SendOptions, Session, SessionStats } from './session.ts'
 export {
-  type AcceptSessionOptions,
   type Admission,
-  type Admitted,
   type Candidate,
   type DialSessionOptions,
   type EarlyOffer,

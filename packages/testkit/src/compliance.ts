@@ -18,9 +18,7 @@
 export { type AeadSubject, aeadCompliance } from './aead-compliance.ts'
 export {
   type KeyProviderComplianceOptions,
-  type KeyProviderSubject,
   keyProviderCompliance,
-  type SigningKeySubject,
 } from './key-provider-compliance.ts'
 export {
   type ComplianceOptions,

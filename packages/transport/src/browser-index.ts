@@ -3,7 +3,6 @@
 
 export {
   type Address,
-  type AddressFault,
   addressFaults,
   parseAddress,
   splitPeer,
@@ -14,18 +13,11 @@ export {
   unnamedAddress,
   websocketEndpoint,
 } from './address.ts'
-export type { UdpEndpoint, WebSocketEndpoint } from './address-place.ts'
-export { type DialDeadlineOptions, dialWithDeadline } from './dial-deadline.ts'
+export type { UdpEndpoint } from './address-place.ts'
+export { dialWithDeadline } from './dial-deadline.ts'
 export { TransportError, type TransportErrorCode } from './errors.ts'
-export {
-  type MemoryListener,
-  MemoryNetwork,
-  type MemoryNetworkOptions,
-  type MemoryOptions,
-  memory,
-  memoryDatagram,
-} from './memory/memory.ts'
-export { MemoryStream, type MemoryStreamPair } from './memory/memory-stream.ts'
+export { MemoryNetwork, memory, memoryDatagram } from './memory/memory.ts'
+export { MemoryStream } from './memory/memory-stream.ts'
 export type {
   ByteStream,
   ByteStreamHandlers,
@@ -45,4 +37,4 @@ export {
   MessageStream,
   type MessageStreamNames,
 } from './websocket/message-stream.ts'
-export { type WebSocketClientOptions, websocketClient } from './websocket/websocket-client.ts'
+export { websocketClient } from './websocket/websocket-client.ts'

@@ -14,7 +14,6 @@ import type {
   RunningAssistants,
 } from './machine/agent-assistants.ts'
 
-export type { Newcomer } from '../assistant.ts'
 export type { AgentAssistants }
 
 export interface AssistantMembers {

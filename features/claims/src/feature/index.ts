@@ -16,8 +16,6 @@ import {
 } from './names.ts'
 import type { ClaimMethods } from './protocol.ts'
 
-export type { ClaimsStatus, Spending } from './claim-register.ts'
-
 const methods = [
   'close',
   'decide',

@@ -7,7 +7,7 @@ import type { OpenCredentials } from './open.ts'
 import type { AgentCredentials, CredentialCore, CredentialSettings } from './ports.ts'
 import { credentialSettings, walletName } from './settings.ts'
 
-export type { AgentCredentials, HeldCredential, Visit, VisitOptions } from './ports.ts'
+export type { AgentCredentials, Visit } from './ports.ts'
 
 export interface CredentialNetwork {
   /** Visits in which an agent proves capabilities without its name (docs/guides/anonymous-credentials.md). */

@@ -88,11 +88,6 @@ export function payloadOf({ blocks }: Bundle): Block {
   return blocks.at(-1) as Block
 }
 
-/** Returns the first block of a type. */
-export function findBlock({ blocks }: Bundle, type: number): Block | undefined {
-  return blocks.find((block) => block.type === type)
-}
-
 /** Returns the lowest unused block number. */
 export function freeNumber({ blocks }: Bundle): number {
   const taken = new Set(blocks.map(({ number }) => number))

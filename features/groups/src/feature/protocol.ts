@@ -186,4 +186,3 @@ export const groupMethods = {
 export type GroupMethods = MethodsOf<typeof groupMethods>
 export type ControlGroup = Checked<typeof group>
 export type ControlBallot = Checked<typeof ballot>
-export type ControlGroupMessage = Checked<typeof message>

@@ -15,7 +15,7 @@ import {
 import type { HtxMethods } from './protocol.ts'
 import { htxSettings } from './settings.ts'
 
-export type { AgentHtx, HtxKey, HtxKeyOptions } from './htx-keys.ts'
+export type { HtxKey } from './htx-keys.ts'
 
 export interface HtxNetwork {
   /** The ticket keys of an agent behind a web site (docs/guides/https-camouflage.md). */

@@ -17,51 +17,31 @@
 export { type AlertName, alerts } from './alerts.ts'
 export { type CipherSuite, cipherSuites, RecordKey } from './cipher-suites.ts'
 export { readEchConfigs } from './ech/ech-config.ts'
-export type { HandshakeConfig, ShownServer } from './handshake-config.ts'
-export { isAddress } from './hello/amend-hello.ts'
-export {
-  type ClientHello,
-  decodeClientHello,
-  encodeClientHello,
-  type HelloFault,
-} from './hello/client-hello.ts'
-export { type Fingerprint, type FingerprintOptions, fingerprintOf } from './hello/fingerprint.ts'
+export type { HandshakeConfig } from './handshake-config.ts'
+export { type ClientHello, decodeClientHello, encodeClientHello } from './hello/client-hello.ts'
+export { fingerprintOf } from './hello/fingerprint.ts'
 export { isGrease } from './hello/grease.ts'
 export { checkClientHello, checkHelloExtension } from './hello/hello-rules.ts'
 export { isLike } from './hello/likeness.ts'
-export {
-  type ChromeVersion,
-  fillTemplate,
-  type HelloParts,
-  type HelloTemplate,
-  parseChromeVersion,
-} from './hello/template.ts'
-export { decodeTemplate, encodeTemplate, type TemplateFileFault } from './hello/template-file.ts'
-export { type TemplateFault, templateOf } from './hello/template-maker.ts'
-export { webSocketTemplate } from './hello/websocket-template.ts'
+export { fillTemplate, type HelloTemplate, parseChromeVersion } from './hello/template.ts'
+export { decodeTemplate, encodeTemplate } from './hello/template-file.ts'
+export { templateOf } from './hello/template-maker.ts'
 export { digest, expandLabel, KeySchedule } from './key-schedule.ts'
 export { decodeProtocols } from './messages/extension-bodies.ts'
 export type { HelloExtension } from './messages/handshake-types.ts'
 export {
   decodeCertificate as decodeServerCertificate,
   decodeNewTicket,
-  decodeProtocol,
   decodeServerHello,
 } from './messages/server-messages.ts'
 export { RecordReader, sealRecords } from './records.ts'
 export { readServerShare } from './server-choice.ts'
 export { isProofOf, keyOfCertificate } from './server-proof.ts'
 export type { SessionTicket } from './session-ticket.ts'
-export { type SiteVerifierOptions, siteVerifier } from './site-verifier.ts'
+export { siteVerifier } from './site-verifier.ts'
 export { chromiumTemplates } from './templates/chromium.ts'
 export { chromiumHeaderBlock } from './templates/chromium-hpack.ts'
-export {
-  chromiumHeaders,
-  chromiumPageRequest,
-  chromiumSettings,
-  chromiumWindowBytes,
-  type PageRequest,
-} from './templates/chromium-request.ts'
+export { chromiumPageRequest } from './templates/chromium-request.ts'
 export { chromiumTemplate, currentChromium, stableMinusTwo } from './templates/chromium-versions.ts'
 export { TlsClient } from './tls-client.ts'
-export type { TlsEvents, TlsFailure } from './tls-events.ts'
+export type { TlsFailure } from './tls-events.ts'

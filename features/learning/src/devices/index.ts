@@ -4,9 +4,7 @@
  */
 
 export { type RunBeaconOptions, runBeacon } from './beacon.ts'
-export type { SessionAgent, SessionEvent, SessionRoleOptions } from './channel.ts'
+export type { SessionAgent, SessionEvent } from './channel.ts'
 export { type GatheredResult, type RunSessionOptions, runSession } from './coordinator.ts'
 export { type JoinSessionOptions, joinSession } from './device-role.ts'
-export type { GatheringOptions } from './members.ts'
-export type { LeftOutReason } from './messages.ts'
-export type { ParticipantOptions, SessionResult } from './participant.ts'
+export type { SessionResult } from './participant.ts'

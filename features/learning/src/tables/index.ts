@@ -1,17 +1,10 @@
 // Tables: reading them from files or from memory, training on them, and predicting from them.
 
-export type { BatchOptions, Cell, RowBatch, Table, TableOptions } from '@myelin/tables'
+export type { Cell, Table, TableOptions } from '@myelin/tables'
 export { csvLine, tableOfRows } from '@myelin/tables'
 export { openTable } from '@myelin/tables/open'
-export type {
-  CategoryColumn,
-  InputColumn,
-  NumberColumn,
-  TableSchema,
-  TargetColumn,
-} from './schema.ts'
+export type { InputColumn, NumberColumn, TableSchema, TargetColumn } from './schema.ts'
 export type { TableModel } from './table-model.ts'
-export type { Quality, SiteReport, TableReport, TableRound } from './table-report.ts'
 export { tableModelFromFile, tableModelToFile } from './use/model-file.ts'
 export { tableModelToOnnx } from './use/onnx.ts'
 export {

@@ -9,7 +9,6 @@ import type { OnionCore, OnionRoutes } from './onion-routes.ts'
 import type { OnionMethods } from './protocol.ts'
 import { guardsFile, onionSettings } from './settings.ts'
 
-export type { AgentOnion } from './agent-onion.ts'
 export { unreachable } from './hidden-peers.ts'
 export type { OnionCore } from './onion-routes.ts'
 

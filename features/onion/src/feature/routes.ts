@@ -6,7 +6,6 @@ export type { HopDraw } from './hop-draw.ts'
 export type { OnionCircuit } from './onion-circuit.ts'
 export { anonymityHealth, candidatesMin, settlingMs } from './onion-health.ts'
 export { visitAccepted, visitStreamType } from './onion-hop.ts'
-export type { OnionRoutes } from './onion-routes.ts'
 export { OnionStream } from './onion-stream.ts'
 export { PeerAllowance } from './peer-allowance.ts'
 export {

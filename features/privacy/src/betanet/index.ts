@@ -17,50 +17,15 @@
 export { findWork } from '@myelin/crypto/work'
 export { betanetAlgorithms } from './algorithms.ts'
 export {
-  type BootstrapFault,
   BootstrapGate,
   betanetPeerId,
   bootstrapTask,
   findSeeds,
-  type Origin,
   rendezvousIds,
   type SeedSource,
-  seedSources,
 } from './bootstrap.ts'
-export {
-  activationMs,
-  cappedWeights,
-  judgeVote,
-  type NetworkHealth,
-  type VoteFault,
-  type Voter,
-  voterWeight,
-} from './governance.ts'
-export {
-  type Alias,
-  type AliasEvidence,
-  type AliasFault,
-  advanceMessage,
-  encodeAlias,
-  type Finality,
-  judgeAlias,
-  serviceUrl,
-} from './names.ts'
-export { type Path, PathSet } from './path-set.ts'
-export {
-  encodeTransition,
-  type Transition,
-  type TransitionFault,
-  TransitionGate,
-} from './transition.ts'
-export {
-  advertTask,
-  judgeMint,
-  judgeVoucher,
-  keysetId,
-  type Mint,
-  type MintFault,
-  mayRedeem,
-  type VoucherFault,
-  voucherBytes,
-} from './vouchers.ts'
+export { activationMs, cappedWeights, judgeVote, type Voter, voterWeight } from './governance.ts'
+export { type AliasEvidence, advanceMessage, encodeAlias, judgeAlias, serviceUrl } from './names.ts'
+export { PathSet } from './path-set.ts'
+export { encodeTransition, TransitionGate } from './transition.ts'
+export { judgeMint, judgeVoucher, mayRedeem } from './vouchers.ts'

@@ -10,35 +10,16 @@ export {
   decodeHopCommands,
   encodeHopCommand,
   type HopCommand,
-  type OpenedSphinx,
   openSphinxPacket,
   openSphinxReply,
-  type ReplyBlock,
-  type SphinxFault,
   type SphinxNode,
-  type SphinxReply,
-  sphinxHeaderBytes,
 } from '@myelin/mix/sphinx'
 export { findRecord } from './big-size.ts'
-export {
-  type BlindedHop,
-  type BlindedRoute,
-  blindedSecret,
-  createBlindedRoute,
-  type OpenedHop,
-  openBlindedHop,
-} from './blinded-route.ts'
-export {
-  createLightningFailure,
-  type LightningFailure,
-  openLightningFailure,
-  passLightningFailure,
-} from './lightning-failure.ts'
+export { blindedSecret, createBlindedRoute, openBlindedHop } from './blinded-route.ts'
+export { openLightningFailure } from './lightning-failure.ts'
 export {
   createLightningOnion,
-  type LightningFault,
   type LightningHop,
-  type OpenedOnion,
   openLightningOnion,
   withLength,
 } from './lightning-onion.ts'

@@ -5,11 +5,6 @@ import { allowancesName, cacheName, callType, keyName, modelName } from '../name
 import type { ScoreMethods } from './control.ts'
 import type { AgentScores, Scores } from './open.ts'
 
-export type { VerifiedProof } from '../calls.ts'
-export type { ChallengeOptions, ChallengeProgress, ProvedScore } from '../challenge.ts'
-export type { ModelCommitment } from '../owner.ts'
-export type { AgentScores } from './open.ts'
-
 export interface ScoreMembers {
   /** Zero-knowledge proofs that a hidden model reaches a score (docs/guides/model-proofs.md). */
   readonly scores: AgentScores

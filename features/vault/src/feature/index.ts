@@ -15,9 +15,6 @@ import {
 } from './names.ts'
 import type { VaultMethods } from './protocol.ts'
 
-export type { JoinVaultOptions, ListedVault, VaultOffer } from './agent-vaults.ts'
-export type { VaultFailure } from './vault-names.ts'
-
 const methods = [
   'ask',
   'check',

@@ -1,7 +1,7 @@
 /** Connections to Redis and NATS for those who keep their own data there, as the queues of jobs do. */
 
-export type { LinkParts, Subscription } from '../broker-link.ts'
-export { readBrokerAddress, type StoreAddress } from '../key-values/store-address.ts'
+export type { Subscription } from '../broker-link.ts'
+export { readBrokerAddress } from '../key-values/store-address.ts'
 export { type NatsClient, NatsDialer } from '../nats/dialer.ts'
 export { hadNoResponder, natsCodes } from '../nats/faults.ts'
 export {

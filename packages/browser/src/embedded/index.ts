@@ -19,7 +19,6 @@ import type { Embedded } from './embedded.ts'
 import { fillGlobals } from './globals/fill.ts'
 import type { Host } from './host.ts'
 
-export type { EmbeddedErrorCode } from '../errors.ts'
 export type { Embedded } from './embedded.ts'
 export type { Host, HostFile, HostIdentity, HostSocket, HostSocketEvents } from './host.ts'
 

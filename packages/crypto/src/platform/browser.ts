@@ -14,9 +14,7 @@ import { missing } from './browser-keys.ts'
 export {
   createPrivateKey,
   createPublicKey,
-  decapsulate,
   diffieHellman,
-  encapsulate,
   KeyObject,
   sign,
   verify,

@@ -14,14 +14,12 @@ import {
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { isMessageTypeName, messageTypeNameBytesMax } from '@myelin/wire'
+import { isMessageTypeName } from '@myelin/wire'
 import { ackFailuresMax, ackRangesMax, ackTextBytesMax, deliveryWindowMax } from '../limits.ts'
 
 export const incarnationBytes = 8
 /** kind(u8) ‖ incarnation(8) ‖ sequence(u64) ‖ lag(u32) */
 export const deliveryHeadBytes = 1 + incarnationBytes + 8 + 4
-/** Bytes that surround a payload. */
-export const deliveryOverheadBytesMax = deliveryHeadBytes + 1 + messageTypeNameBytesMax
 
 const kinds = { message: 0, void: 1, sync: 2 } as const
 const sequenceOffset = 1 + incarnationBytes

@@ -12,10 +12,4 @@ export {
   ReadQueue,
   type Taken,
 } from './read-queue.ts'
-export {
-  type MessageReader,
-  mapReader,
-  type NextOptions,
-  Reader,
-  type ReaderSource,
-} from './reader.ts'
+export { type MessageReader, mapReader, Reader, type ReaderSource } from './reader.ts'

@@ -3,73 +3,32 @@
  * and witnesses.
  */
 
-export { type ChangedTile, type HashSource, nodesOf, TileTree, tileWidth } from '@myelin/crypto'
+export { nodesOf, TileTree, tileWidth } from '@myelin/crypto'
 export { AuditLog, type AuditLogOptions } from './audit-log.ts'
-export type { Commitment } from './audit-record.ts'
 export {
   type AuditFields,
-  type AuditKind,
   type AuditRecord,
-  type AuditText,
-  type AuthenticationFacts,
   authenticationRecord,
   decodeAuditRecord,
   encodeAuditRecord,
-  type ReadRecord,
   timestamp,
 } from './audit-record.ts'
-export {
-  type Checkpoint,
-  type CheckpointFault,
-  decodeCheckpoint,
-  encodeCheckpoint,
-} from './checkpoint.ts'
-export { commitmentOf, conceal, type Opening } from './commitment.ts'
-export { auditEntryBytesMax, auditQueueEntriesMax, witnessesMax } from './limits.ts'
-export {
-  checkLog,
-  type LogCheck,
-  type LogCheckOptions,
-  type LogDamage,
-  type LogFault,
-} from './log-check.ts'
-export {
-  decodeLogProof,
-  encodeLogProof,
-  type LogProof,
-  type LogProofFault,
-  verifyLogProof,
-} from './log-proof.ts'
+export { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts'
+export { type Opening } from './commitment.ts'
+export { checkLog, type LogCheck, type LogDamage } from './log-check.ts'
+export { decodeLogProof, encodeLogProof, type LogProof, verifyLogProof } from './log-proof.ts'
 export { MemoryAuditStore } from './memory-store.ts'
 export {
   decodeNoteKey,
   encodeNoteKey,
   type NoteKey,
-  type NoteKeyFault,
   type NoteKeyKind,
   type NoteSigner,
-  noteKeyId,
   noteSigner,
-  type VerifiedSignature,
   verifyNote,
 } from './note-key.ts'
-export type {
-  AddCheckpoint,
-  AuditBatch,
-  AuditReader,
-  AuditStore,
-  WitnessPort,
-  WitnessReply,
-} from './ports.ts'
-export {
-  decodeNote,
-  decodeSignatures,
-  encodeNote,
-  encodeSignatures,
-  type NoteFault,
-  type NoteSignature,
-  type SignedNote,
-} from './signed-note.ts'
+export type { AuditBatch, AuditReader, AuditStore, WitnessPort } from './ports.ts'
+export { decodeNote, decodeSignatures, encodeNote } from './signed-note.ts'
 export {
   decodeBundle,
   encodeBundle,
@@ -78,13 +37,8 @@ export {
   tilePath,
   tilesOf,
 } from './tiles.ts'
-export {
-  type CheckpointRefusal,
-  type OpenedCheckpoint,
-  openCheckpoint,
-  type TrustPolicy,
-} from './trust-policy.ts'
-export { Witness, type WitnessAnswer, type WitnessOptions } from './witness.ts'
+export { openCheckpoint, type TrustPolicy } from './trust-policy.ts'
+export { Witness } from './witness.ts'
 export {
   addCheckpointBytesMax,
   decodeAddCheckpoint,

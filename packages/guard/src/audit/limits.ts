@@ -33,8 +33,6 @@ export const commitmentSaltBytes = 32
 
 /** Logs that one witness follows. */
 export const witnessLogsMax = 1024
-/** Witnesses that are asked for each checkpoint. */
-export const witnessesMax = 32
 /**
  * How long a log waits before it asks again if there are too few cosignatures, in ms. The time
  * doubles with each attempt, up to the second value.

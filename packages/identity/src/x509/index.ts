@@ -17,37 +17,27 @@
  * ```
  */
 
-export { type DerBits, DerReader, derTags, explicitTag, implicitTag } from '../der/der-reader.ts'
+export { DerReader, derTags, explicitTag } from '../der/der-reader.ts'
 export { der } from '../der/der-writer.ts'
 export {
-  accessMethodOids,
-  anyPolicyOid,
   attestationOid,
   attributeOids,
   extensionOids,
   keyPurposeOids,
-  type MyelinOids,
   myelinArc,
   myelinOids,
   ocspOids,
 } from '../der/oids.ts'
-export { decodePem, decodePemChain, encodePem, type PemFault, type PemLabel } from '../der/pem.ts'
-export { type PemQuestion, pemProblem } from '../der/pem-problem.ts'
+export { decodePem, decodePemChain, encodePem, type PemLabel } from '../der/pem.ts'
+export { pemProblem } from '../der/pem-problem.ts'
 export {
-  type AgentBindingFault,
   type AgentBindingSigner,
   agentOf,
   decodeAgentBinding,
   encodeAgentBinding,
 } from './certificate/agent-binding.ts'
+export { legacyAlgorithms, modernAlgorithms } from './certificate/algorithm-policy.ts'
 export {
-  type AlgorithmPolicy,
-  type Digest,
-  legacyAlgorithms,
-  modernAlgorithms,
-} from './certificate/algorithm-policy.ts'
-export {
-  type CapabilityFault,
   capabilitiesOf,
   decodeCapabilities,
   encodeCapabilities,
@@ -58,39 +48,12 @@ export {
   decodeCertificate,
   isSelfIssued,
 } from './certificate/certificate.ts'
-export {
-  type AuthorityKeyId,
-  type BasicConstraints,
-  type KeyUsage,
-  type KnownExtensions,
-  keyUsages,
-  type NameConstraints,
-  type PolicyConstraints,
-  type PolicyMapping,
-} from './certificate/certificate-extensions.ts'
-export {
-  attributeOf,
-  type DistinguishedName,
-  type NameAttribute,
-  nameText,
-  readName,
-} from './certificate/distinguished-name.ts'
-export type { DistributionPoint, DistributionPointName } from './certificate/distribution-point.ts'
-export { decodeExtensions, type Extension, type Extensions } from './certificate/extension.ts'
-export {
-  type GeneralName,
-  type GeneralNameKind,
-  readGeneralName,
-} from './certificate/general-name.ts'
+export { attributeOf, type DistinguishedName, nameText } from './certificate/distinguished-name.ts'
+export type { DistributionPoint } from './certificate/distribution-point.ts'
+export { type Extension, type Extensions } from './certificate/extension.ts'
+export { type GeneralName, readGeneralName } from './certificate/general-name.ts'
 export { keyIdOf, subjectKeyOf } from './certificate/key-id.ts'
-export {
-  type NetworkFault,
-  networkOf,
-  networkUri,
-  parseSpiffeUri,
-  type SpiffeName,
-  spiffeUri,
-} from './certificate/network-name.ts'
+export { networkOf, networkUri, parseSpiffeUri, spiffeUri } from './certificate/network-name.ts'
 export {
   type CertifiedKey,
   certifiedKeyOf,
@@ -106,30 +69,14 @@ export {
   type ServerName,
   type ServerNameOptions,
 } from './certificate/server-name.ts'
-export {
-  checkPublicKey,
-  checkSignature,
-  type SignatureFault,
-} from './certificate/signature-check.ts'
+export { checkPublicKey, checkSignature } from './certificate/signature-check.ts'
 export {
   type AlgorithmIdentifier,
-  type PublicKeyInfo,
   readAlgorithm,
-  readPublicKey,
-  readSigned,
   type SignedObject,
 } from './certificate/signed-object.ts'
-export {
-  parseSubjectUri,
-  type SubjectFault,
-  type SubjectIdentity,
-} from './certificate/subject-identity.ts'
 export { chainForTls, hasHybridKey } from './certificate/tls-chain.ts'
-export {
-  type CertificateTemplate,
-  encodeCertificate,
-  isSerialNumber,
-} from './issuing/certificate-encoder.ts'
+export { encodeCertificate } from './issuing/certificate-encoder.ts'
 export {
   type CertificateIssuer,
   type CertificateParts,
@@ -140,19 +87,15 @@ export {
 export {
   type CertificateRequest,
   type CertificateRequestFault,
-  type CertificateRequestTemplate,
   decodeCertificateRequest,
   encodeCertificateRequest,
 } from './issuing/certificate-request.ts'
-export { type AuthorityAccess, extension } from './issuing/extension-encoder.ts'
+export { extension } from './issuing/extension-encoder.ts'
 export { encodeGeneralName, encodeName, type NameFields } from './issuing/name-encoder.ts'
 export {
   encodeOcspCertificateId,
   encodeOcspFailure,
   encodeOcspResponse,
-  type OcspAnswer,
-  type OcspFailure,
-  type OcspResponseTemplate,
   type OcspStatus,
 } from './issuing/ocsp-response-encoder.ts'
 export {
@@ -160,16 +103,11 @@ export {
   type RevocationListTemplate,
   type RevokedEntry,
 } from './issuing/revocation-list-encoder.ts'
-export { type SelfSigned, type SelfSignedOptions, selfSigned } from './issuing/self-signed.ts'
-export type {
-  CertificatePolicy,
-  CertificatePurpose,
-  PolicyRefusal,
-} from './path/certificate-policy.ts'
+export { selfSigned } from './issuing/self-signed.ts'
+export type { CertificatePolicy } from './path/certificate-policy.ts'
 export {
   CertificateVerifier,
   type CertificateVerifierOptions,
-  type EpochWatcher,
   type VerifyOptions,
 } from './path/certificate-verifier.ts'
 export type { CertificateFault, VerifiedCertificate } from './path/chain-judge.ts'
@@ -177,25 +115,17 @@ export {
   decodeOcspRequest,
   encodeOcspRequest,
   type OcspCertificateId,
-  type OcspRequest,
-  type OcspRequestFault,
 } from './revocation/ocsp-request.ts'
 export {
   decodeOcspResponse,
   judgeOcspResponse,
-  type OcspDecodeFault,
-  type OcspFault,
-  type OcspQuery,
   type OcspResponse,
-  type OcspSingle,
 } from './revocation/ocsp-response.ts'
 export type { RevocationFault, RevocationMode } from './revocation/revocation-check.ts'
 export {
   decodeRevocationList,
   entryKey,
   type RevocationList,
-  type RevocationListFault,
-  type RevokedCertificate,
 } from './revocation/revocation-list.ts'
-export type { RevocationUpdateFault, SignedCrl } from './revocation/revocation-lists.ts'
+export type { SignedCrl } from './revocation/revocation-lists.ts'
 export { type RevocationReason, revocationReasons } from './revocation/revocation-reason.ts'

@@ -5,11 +5,3 @@
 export function clusterOf(name: string): string {
   return name.slice(0, Math.max(0, name.lastIndexOf('/')))
 }
-
-/**
- * `acme/east/*` matches all names below it, `*` matches all, and any other pattern matches only
- * itself.
- */
-export function fitsName(pattern: string, name: string): boolean {
-  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
-}

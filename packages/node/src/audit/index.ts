@@ -13,11 +13,7 @@ export {
   logKeyOfOrigin,
   logOriginOf,
   SqliteAuditStore,
-  type StoredOpening,
   serveWitness,
-  TileFolder,
-  type WitnessServer,
-  type WitnessServerOptions,
 } from '@myelin/audit'
 export {
   type Anchor,
@@ -28,7 +24,7 @@ export {
   checkAnchors,
   rekorKeyOf,
 } from '@myelin/audit/anchors'
-export { agentSigningKey, auditFileOf } from './agent-audit.ts'
+export { auditFileOf } from './agent-audit.ts'
 
 /** Opens a log for reading: its file, or a folder of tiles. Throws `NODE_AUDIT` if there is none. */
 export function openLog(path: string): AuditReader & Disposable {

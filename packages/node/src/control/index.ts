@@ -11,4 +11,3 @@
  * ```
  */
 export { type Control, connectControl } from './control-client.ts'
-export type { ControlMethod, ControlMethods } from './control-protocol.ts'

@@ -11,5 +11,4 @@
  * ```
  */
 
-export { MailDatabase, type MailDatabaseOptions } from '@myelin/mailbox'
-export { mailFileOf, openMailStore } from './agent-mail-store.ts'
+export { MailDatabase } from '@myelin/mailbox'

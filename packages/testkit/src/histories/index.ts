@@ -16,13 +16,7 @@
  * // prints: b: read → null…
  * ```
  */
-export {
-  type CheckOptions,
-  checkHistory,
-  checkStepsMax,
-  type HistoryVerdict,
-} from './check.ts'
-export type { Contradiction } from './contradiction.ts'
+export { type CheckOptions, checkHistory, type HistoryVerdict } from './check.ts'
 export { drawHistory } from './drawing.ts'
 export type { Model, Operation, Value } from './history.ts'
 export {

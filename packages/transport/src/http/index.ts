@@ -2,7 +2,6 @@
 
 export { proxyLogins } from '../proxy/proxy-logins.ts'
 export {
-  type ClientTls,
   type HttpAnswer,
   HttpClient,
   type HttpClientOptions,

@@ -12,14 +12,7 @@
  * console.log(`${server.url}/mcp`)
  * ```
  */
-export {
-  type LocalRoutes,
-  type LocalServer,
-  type LocalServerOptions,
-  readJson,
-  refuse,
-  serveLocally,
-} from './local-server.ts'
+export { type LocalRoutes, readJson, refuse, serveLocally } from './local-server.ts'
 export type { LocalService } from './local-service.ts'
-export { type McpRoutes, type McpRoutesParts, mcpRoutes } from './mcp-routes.ts'
-export { type McpNewcomer, type McpToken, McpTokens } from './mcp-tokens.ts'
+export { mcpRoutes } from './mcp-routes.ts'
+export { McpTokens } from './mcp-tokens.ts'

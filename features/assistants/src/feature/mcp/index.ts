@@ -14,14 +14,6 @@
  * export const server = assistantServer({ version: '1.0.0', clock, assistant: async () => assistant, handed })
  * ```
  */
-export {
-  type AssistantLines,
-  type AssistantLinesParts,
-  serveAssistantLines,
-} from './assistant-lines.ts'
-export { type AssistantServerParts, assistantServer } from './assistant-server.ts'
-export { type AssistantTool, assistantTools } from './assistant-tools.ts'
-export { HandedLetters } from './handed-letters.ts'
-export { pushLetters } from './letter-push.ts'
+export { serveAssistantLines } from './assistant-lines.ts'
+export { assistantTools } from './assistant-tools.ts'
 export type { NetworkView } from './network-view.ts'
-export type { ToolCall } from './tool-call.ts'

@@ -14,9 +14,6 @@ export type GeneralName =
   /** The complete value, not decoded: otherName, x400Address, ediPartyName or registeredID. */
   | { readonly kind: 'other'; readonly value: Uint8Array }
 
-/** The kind of a name. */
-export type GeneralNameKind = GeneralName['kind']
-
 const textKinds = new Map<number, 'email' | 'dns' | 'uri'>([
   [implicitTag(1), 'email'],
   [implicitTag(2), 'dns'],
