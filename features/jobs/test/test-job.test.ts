@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createTestJob, type RunningJob } from '../src/index.ts'
 
-test('a handler runs on a job that has only the members of 0.2.0', async () => {
+test('a handler runs on a test job with only the members that it needs', async () => {
   async function handler(job: RunningJob<number, { page: number }>) {
     await job.save({ page: job.attempt })
     await job.sleep('rest', 86_400_000)
