@@ -48,6 +48,8 @@ const contained = [
   /^@modelcontextprotocol\/|^zod\b|^@opentelemetry\/api$/,
   // For web pages, and @noble/curves for dark domains.
   /^@noble\/(?:curves|post-quantum)\b/,
+  // Of its modules, which every start would load, only one function is used.
+  /^@exodus\/bytes\b/,
 ]
 
 /** Packages of which ours contains the small part that it uses. */

@@ -35,7 +35,7 @@ const tableRules: OptionRules<TableOptions> = {
 }
 
 /**
- * Opens a CSV, TSV, Excel or Parquet file, and recognises its encoding, delimiter, header and decimal mark. The
+ * Opens a CSV, TSV, Excel or Parquet file, and recognises its delimiter, header and decimal mark. The
  * table holds no file open. Throws `LEARNING_DATASET_INVALID` for what is broken or ambiguous, here or when
  * the rows are read.
  */

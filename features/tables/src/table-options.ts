@@ -40,7 +40,8 @@ export const tableOptions = {
   encoding: {
     kind: 'text',
     value: 'NAME',
-    describes: 'its encoding, such as windows-1251 (default: UTF-8, UTF-16 or Windows-1252)',
+    describes:
+      'its encoding, such as windows-1252 (default: UTF-8, or UTF-16 with a byte order mark)',
   },
   'header-line': {
     kind: 'text',

@@ -32,8 +32,7 @@ const forms: Readonly<Record<string, Content>> = {
   'a declared delimiter': `sep=:\n${german.replaceAll(';', ':')}`,
   'a byte order mark': `\ufeff${english}`,
   'UTF-16': Buffer.from(`\ufeff${german}`, 'utf16le'),
-  'big-endian UTF-16 without a mark': Buffer.from(german, 'utf16le').swap16(),
-  'Windows-1252': latin1(german.replace('€', '\x80')),
+  'big-endian UTF-16': Buffer.from(`\ufeff${german}`, 'utf16le').swap16(),
   'combining accents': english.normalize('NFD'),
   CRLF: english.replaceAll('\n', '\r\n'),
   CR: english.replaceAll('\n', '\r'),
@@ -60,6 +59,16 @@ for (const [form, content] of Object.entries(forms)) {
   })
 }
 
+test('a named encoding gives the same cells, and a byte order mark overrules it', async () => {
+  const saved = [
+    ['windows-1252', latin1(german.replace('€', '\x80'))],
+    ['utf-16be', Buffer.from(german, 'utf16le').swap16()],
+    ['windows-1252', `\ufeff${german}`],
+  ] as const
+  for (const [encoding, content] of saved)
+    assert.deepEqual(await read(content, { encoding }), await read(german))
+})
+
 const faults: Readonly<Record<string, readonly [Content, RegExp]>> = {
   'an ambiguous comma': ['a;b\n1;1,234\n', /csv, line 2, column "b": .*1234 or 1\.234.*--decimal/],
   'an ambiguous point': ['a\tb\n1\t2\n1.234\t2\n', /line 3, column "a": "1\.234" is ambiguous/],
@@ -84,7 +93,9 @@ const faults: Readonly<Record<string, readonly [Content, RegExp]>> = {
   'a row of sums': ['a,b\nx,2\ny,3\nTotal,5\n\n', /line 4, column "a": .*sums/],
   'an open quote': ['a,b\n1,2\n3,"x\n4,5\n', /line 3, column 2: the quote/],
   'text after a quote': ['a,b\n"x"y,2\n"z",3\n', /line 2, column 1: the quote/],
-  'two encodings': [latin1('a,b\n1,K\xf6ln\n2,K\xc3\xb6ln\n'), /line 3: .*mixes/],
+  'two encodings': [latin1('a,b\n1,K\xc3\xb6ln\n2,K\xf6ln\n'), /line 3: .*not utf-8/],
+  'Windows-1252': [latin1('a,b\n1,K\xf6ln\n'), /line 2: .*not utf-8.*--encoding windows-1252/],
+  'UTF-16 without a mark': [Buffer.from(german, 'utf16le'), /line 1: .*--encoding utf-16le/],
   'another alphabet': [latin1('a,b\n1,\xcc\xee\xf1\xea\xe2\xe0\n'), /line 2: .*--encoding/],
   'a zero byte': ['a,b\n1,2\n3,\0\n', /line 3: .*zero byte/],
   'the start of a workbook': ['PK\x03\x04\x14\0', /\.xlsx.*Save the table as CSV/],
@@ -173,15 +184,15 @@ test('options settle what a file leaves open', async () => {
   }
 })
 
-test('a decimal mark and an encoding that show late hold for the first row', async () => {
-  const rows = await read(latin1(`a;b\n${manyRows(`1,234;${padding}\n`)}0,5;K\xf6ln\n`))
+test('a decimal mark that shows late holds for the first row', async () => {
+  const rows = await read(`a;b\n${manyRows(`1,234;${padding}\n`)}0,5;Köln\n`)
   assert.deepEqual([rows[1]![0], rows.at(-1)], [1.234, [0.5, 'Köln']])
 })
 
 test('a byte that is not UTF-8 is refused late in a file, with its place', async () => {
   const rows = manyRows(`ö,${padding}\n`)
   const content = Buffer.concat([Buffer.from(`a,b\n${rows}`), latin1('1,\xf6\n')])
-  const place = new RegExp(`line ${rows.split('\n').length + 1}, column 2: .*mixes`)
+  const place = new RegExp(`line ${rows.split('\n').length + 1}, column 2: .*not utf-8`)
   await assert.rejects(read(content), refused(place))
 })
 

@@ -44,7 +44,9 @@ test('a table comes back from any form in which it is saved', async () => {
     }
     const lines = table.map((row) => `${row.map(written).join(form.delimiter)}\n`)
     const content = (form.title + lines.join('')).replaceAll('\n', form.lineEnd)
-    assert.deepEqual(await contentOf(openTable(save(Buffer.from(content, form.encoding)))), table)
+    const encoding = form.encoding === 'utf16le' ? 'utf-16le' : form.encoding
+    const path = save(Buffer.from(content, form.encoding))
+    assert.deepEqual(await contentOf(openTable(path, { encoding })), table)
   })
   await fc.assert(property, { numRuns: 60 })
 })

@@ -85,7 +85,6 @@ export {
   base64Encode,
   base64urlDecode,
   base64urlEncode,
-  decodeTextFile,
   hexDecode,
   hexEncode,
   isUtf8,
@@ -96,6 +95,7 @@ export {
   utf8EncodePooled,
   utf8Length,
 } from './text.ts'
+export { decodeTextFile, textFileDecoder } from './text-file.ts'
 export { type Rate, TokenBucket } from './token-bucket.ts'
 export { TransientMap } from './transient-map.ts'
 export { proxyOfUnknownCaller, unknownCallerPrefix } from './unknown-caller.ts'

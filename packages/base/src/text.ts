@@ -23,23 +23,6 @@ export function utf8Decode(bytes: Uint8Array): string | undefined {
   }
 }
 
-/**
- * Decodes the text of a file as editors and shells save it: UTF-8, or UTF-16 with a byte order
- * mark, as older versions of PowerShell write it. The result does not contain the mark. Returns
- * undefined for anything else.
- */
-export function decodeTextFile(bytes: Uint8Array): string | undefined {
-  const [first, next] = bytes
-  const isLittle = first === 0xff && next === 0xfe
-  const isBig = first === 0xfe && next === 0xff
-  if (!isLittle && !isBig) return utf8Decode(bytes)?.replace(/^\ufeff/, '')
-  try {
-    return new TextDecoder(isLittle ? 'utf-16le' : 'utf-16be', { fatal: true }).decode(bytes)
-  } catch {
-    return undefined
-  }
-}
-
 /** Encodes bytes as lower-case hex. */
 export function hexEncode(bytes: Uint8Array): string {
   return textOf(bytes, 'hex')

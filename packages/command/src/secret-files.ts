@@ -1,10 +1,10 @@
 // Recognises the secrets of Myelin among files that are about to leave the machine, whichever agent
 // they belong to. It prevents accidents, and does not look into compressed or encoded files.
 
-import { isUtf8 } from 'node:buffer'
 import { hash } from 'node:crypto'
 import * as fs from 'node:fs'
 import { basename, dirname, join, resolve, sep } from 'node:path'
+import { textFileDecoder } from '@myelin/base'
 
 /** How much of the start of every file is searched, in bytes. */
 const searchedBytes = 256 * 1024
@@ -122,9 +122,10 @@ export class SecretFiles {
    * files are read, because the settings in a later one may name this one.
    */
   ofFile(file: string): () => FileSecret | undefined {
-    const text = textOf(file)
+    const bytes = startOf(file)
+    const text = textOf(bytes)
     const isOfMyelin = /myelin/i.test(basename(file)) || text.includes('MYELIN_')
-    this.#noteSettings(file, text, isOfMyelin ? this.#namedDigests : this.#suspectedDigests)
+    this.#noteSettings(file, bytes, isOfMyelin ? this.#namedDigests : this.#suspectedDigests)
     if (basename(file) === 'jobs.key') this.#noteSecret(text)
     const what = secretIn(text, this.#encrypted ? secretForms : [...secretForms, backupKeyForm])
     const [digest, hasOwnForm] = [digestOf(text), what !== undefined && ownFileForm.test(text)]
@@ -138,7 +139,7 @@ export class SecretFiles {
   #inspect(folder: string): string | undefined {
     const has = (name: string) => fs.existsSync(join(folder, name))
     for (const file of [join(folder, 'myelin.toml'), ...notedSettings(folder)])
-      this.#noteSettings(file, textOrNothing(file), this.#namedDigests)
+      this.#noteSettings(file, startOrNothing(file), this.#namedDigests)
     const manifest = join(folder, 'backup.json')
     if (/"format":\s*"myelin-backup"/.test(textOrNothing(manifest))) {
       const folders = this.#encrypted && encryptedFolders(manifest)
@@ -153,7 +154,9 @@ export class SecretFiles {
   }
 
   /** A relative path counts from the agent's working folder, which is usually one of these two. */
-  #noteSettings(file: string, text: string, digests: Set<string>): void {
+  #noteSettings(file: string, bytes: Buffer, digests: Set<string>): void {
+    // The bytes themselves are searched too, for the accents of a path in Latin-1.
+    const text = `${textOf(bytes)}\n${bytes.toString('latin1')}`
     const paths = Array.from(text.matchAll(settingForm), (found) => found.slice(1).join(''))
     if (paths.length === 0 || !secretSections.test(text)) return
     for (const path of new Set(paths))
@@ -190,17 +193,17 @@ export async function secretAfterStart(
   const read = async (room: Buffer, at: number) =>
     room.subarray(0, (await file.read(room, 0, room.length, at)).bytesRead)
   const start = await read(Buffer.allocUnsafe(headBytes), 0)
-  const encoding = markedEncoding(start)
+  const decoder = textFileDecoder(start, { fatal: false })
+  // Windows PowerShell redirects output as UTF-16. UTF-8 is searched as it is.
+  const isWide = decoder.encoding !== 'utf-8'
   const isTar = start.toString('latin1', 257, 262) === 'ustar'
-  if (encoding === undefined && !isTar && start.some(isBinary)) return undefined
+  if (!isWide && !isTar && start.some(isBinary)) return undefined
   const room = Buffer.allocUnsafe(Math.min(bytes, pieceBytes))
   const overlapBytes = 4 * nearBytes
   for (let at = searchedBytes - overlapBytes; at < bytes; at += pieceBytes - overlapBytes) {
     signal.throwIfAborted()
     const piece = await read(room, at)
-    const what = secretAtMarkers(
-      encoding ? Buffer.from(new TextDecoder(encoding).decode(piece)) : piece,
-    )
+    const what = secretAtMarkers(isWide ? Buffer.from(decoder.decode(piece)) : piece)
     if (what !== undefined) return what
   }
   return undefined
@@ -246,29 +249,35 @@ function notedSettings(home: string): string[] {
   }
 }
 
+/** Accented letters count as equal, because a copy in Latin-1 has U+FFFD for them once it is decoded. */
 function digestOf(text: string): string {
-  return hash('sha256', text.trim(), 'base64')
+  return hash('sha256', text.trim().replace(/[\x80-\xff\ufffd]+/g, '\ufffd'), 'base64')
+}
+
+function textOf(bytes: Buffer): string {
+  return textFileDecoder(bytes, { fatal: false }).decode(bytes)
 }
 
 function textOrNothing(path: string): string {
+  return textOf(startOrNothing(path))
+}
+
+function startOrNothing(path: string): Buffer {
   try {
-    return fs.statSync(path, { throwIfNoEntry: false })?.isFile() ? textOf(path) : ''
+    return fs.statSync(path, { throwIfNoEntry: false })?.isFile() ? startOf(path) : Buffer.alloc(0)
   } catch {
-    return ''
+    return Buffer.alloc(0)
   }
 }
 
-function textOf(path: string): string {
+function startOf(path: string): Buffer {
   fs.accessSync(path, fs.constants.R_OK)
   const { size } = fs.statSync(path)
-  if (size === 0 || isOpenInSqlite(path)) return ''
+  if (size === 0 || isOpenInSqlite(path)) return Buffer.alloc(0)
   const file = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK)
   try {
     const room = Buffer.allocUnsafe(Math.min(size, searchedBytes))
-    const bytes = room.subarray(0, fs.readSync(file, room))
-    const encoding = markedEncoding(bytes)
-    if (encoding !== undefined) return new TextDecoder(encoding).decode(bytes)
-    return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1')
+    return room.subarray(0, fs.readSync(file, room))
   } finally {
     fs.closeSync(file)
   }
@@ -277,9 +286,4 @@ function textOf(path: string): string {
 /** Closing a file ends all locks of this process on it, so files that SQLite may hold stay closed. */
 function isOpenInSqlite(path: string): boolean {
   return fs.existsSync(`${path.replace(/-shm$/, '')}-wal`)
-}
-
-/** Windows PowerShell redirects output as UTF-16, with a byte order mark. */
-function markedEncoding(start: Buffer): string | undefined {
-  return { fffe: 'utf-16le', feff: 'utf-16be' }[start.toString('hex', 0, 2)]
 }

@@ -30,5 +30,8 @@ test("the browser's client reaches no module of Node, however far one follows it
   follow(join(sources, 'websocket/websocket-client.ts'))
   assert.ok(seen.has(join(sources, 'websocket/message-stream.ts')))
   assert.ok(seen.size > 5)
-  assert.deepEqual([...foreign], ['@multiformats/multiaddr'])
+  assert.deepEqual([...foreign].sort(), [
+    '@exodus/bytes/encoding-lite.js',
+    '@multiformats/multiaddr',
+  ])
 })

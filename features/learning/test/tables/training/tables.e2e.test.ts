@@ -59,9 +59,9 @@ test('a table gives the same model however it was saved, and the model predicts'
   const marked = Buffer.from(`\ufeff${noted.join('\n\n')}`)
   const files = { 'plain.csv': rows, 'excel.csv': excel, 'marked.csv': marked }
   const { cwd, run, predicted } = scene(t, files)
-  for (const name of ['plain', 'excel', 'marked']) {
-    const ignored = name === 'marked' ? ' --ignore note' : ''
-    const words = `--data ${name}.csv${ignored} --target price --agents 2 --rounds 3 --save ${name}.safetensors`
+  const options = { plain: '', excel: ' --encoding windows-1252', marked: ' --ignore note' }
+  for (const [name, option] of Object.entries(options)) {
+    const words = `--data ${name}.csv${option} --target price --agents 2 --rounds 3 --save ${name}.safetensors`
     const { code, stdout, stderr } = await run(`swarm ${words} --json`)
     assert.equal(code, 0, stdout + stderr)
     const { sites, quality } = JSON.parse(stdout)
