@@ -33,5 +33,6 @@ test("the browser's client reaches no module of Node, however far one follows it
   assert.deepEqual([...foreign].sort(), [
     '@exodus/bytes/encoding-lite.js',
     '@multiformats/multiaddr',
+    '@scure/base',
   ])
 })

@@ -1,7 +1,9 @@
 // The counterpart of node.ts for browsers, with nothing but what all of them have.
 
+import { base64, base64urlnopad, hex } from '@scure/base'
 import type { ByteText } from './node.ts'
 
+const coders = { hex, base64, base64url: base64urlnopad }
 const encoder = new TextEncoder()
 const strictDecoder = new TextDecoder('utf-8', { fatal: true })
 /** `String.fromCharCode` takes its bytes as arguments, of which engines allow some 10,000. */
@@ -19,33 +21,20 @@ export function isUtf8(bytes: Uint8Array): boolean {
 }
 
 export function textOf(bytes: Uint8Array, form: ByteText): string {
-  if (form === 'hex')
-    return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  if (form !== 'latin1') return coders[form].encode(bytes)
   let latin1 = ''
   for (let at = 0; at < bytes.length; at += chunkBytes)
     latin1 += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
-  if (form === 'latin1') return latin1
-  const base64 = btoa(latin1)
-  return form === 'base64'
-    ? base64
-    : base64.replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '')
+  return latin1
 }
 
 /** Like Buffer.from, it returns something for every text: callers encode it again to compare. */
 export function bytesOf(text: string, form: ByteText): Uint8Array {
-  if (form === 'hex')
-    return Uint8Array.from({ length: text.length / 2 }, (_, i) =>
-      Number.parseInt(text.slice(2 * i, 2 * i + 2), 16),
-    )
-  const latin1 = form === 'latin1' ? text : decodeBase64(text)
-  return Uint8Array.from(latin1, (character) => character.charCodeAt(0))
-}
-
-function decodeBase64(text: string): string {
+  if (form === 'latin1') return Uint8Array.from(text, (character) => character.charCodeAt(0))
   try {
-    return atob(text.replaceAll('-', '+').replaceAll('_', '/'))
+    return coders[form].decode(text)
   } catch {
-    return ''
+    return new Uint8Array(0)
   }
 }
 
