@@ -32,7 +32,7 @@ for (const target of targets) {
     return { path: `${name}/${path}`, content: { from }, isProgram }
   })
   const isWindows = target.name.startsWith('windows')
-  const archive = isWindows ? zip(files) : tarGzip(files)
+  const archive = isWindows ? zip(files) : await tarGzip(files)
   writeFileSync(join(folder, `${name}.${isWindows ? 'zip' : 'tar.gz'}`), archive)
   if (target.wheel === undefined) continue
   const wheel = makeWheel(target, program)

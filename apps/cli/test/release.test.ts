@@ -99,7 +99,7 @@ test('others open the archives, and programs stay executable', {
     { path: 'myelin/é.txt', content: Buffer.alloc(0) },
   ]
   writeFileSync(join(folder, 'a.zip'), zip(files))
-  writeFileSync(join(folder, 'a.tar.gz'), tarGzip(files))
+  writeFileSync(join(folder, 'a.tar.gz'), await tarGzip(files))
   const script = `
 import json, sys, tarfile, zipfile
 ours = zipfile.ZipFile(sys.argv[1])
