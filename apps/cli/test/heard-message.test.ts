@@ -24,7 +24,7 @@ function written(isTTY: boolean, environment = {}): string[] {
 
 test('a person reads who says what, a program the time and the id too', () => {
   assert.deepEqual(written(true, { NO_COLOR: '1' }), ['bob data: hello', 'news bob: hello'])
-  assert.equal(written(true)[0], '\u001b[1mbob data:\u001b[0m hello')
+  assert.equal(written(true)[0], '\u001b[1mbob data:\u001b[22m hello')
   assert.deepEqual(written(false), [
     `1970-01-01T00:00:00.000Z bob ${from} data: hello`,
     '1970-01-01T00:00:00.000Z news bob: hello',

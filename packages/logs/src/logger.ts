@@ -2,6 +2,7 @@
 // a field can never break a line, end an event or control the terminal, so a peer cannot forge an
 // event.
 
+import { styleText } from 'node:util'
 import type { Clock, LogFields, Logger, LogLevel } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { type PlainValue, plainFields } from './log-fields.ts'
@@ -64,24 +65,25 @@ function ownName(name: string): string {
   return ownNames.has(name) ? `field.${name}` : name
 }
 
-const colours: Readonly<Record<LogLevel, string>> = {
-  trace: '\u001b[90m',
-  debug: '\u001b[36m',
-  info: '\u001b[32m',
-  warn: '\u001b[33m',
-  error: '\u001b[31m',
+type Style = Parameters<typeof styleText>[0]
+
+const colours: Readonly<Record<LogLevel, Style>> = {
+  trace: 'gray',
+  debug: 'cyan',
+  info: 'green',
+  warn: 'yellow',
+  error: 'red',
 }
-const dim = '\u001b[2m'
-const reset = '\u001b[0m'
 
 function renderPretty(hasColour: boolean): Render {
-  const paint = (colour: string, text: string) => (hasColour ? `${colour}${text}${reset}` : text)
+  const paint = (style: Style, text: string) =>
+    hasColour ? styleText(style, text, { validateStream: false }) : text
   return (time, level, event, fields) => {
     const pairs = Object.entries(fields).map(
-      ([name, value]) => ` ${paint(dim, `${bare(name)}=`)}${bare(value)}`,
+      ([name, value]) => ` ${paint('dim', `${bare(name)}=`)}${bare(value)}`,
     )
     const label = paint(colours[level], level.toUpperCase().padEnd(5))
-    return `${paint(dim, time)} ${label} ${bare(event)}${pairs.join('')}`
+    return `${paint('dim', time)} ${label} ${bare(event)}${pairs.join('')}`
   }
 }
 

@@ -69,7 +69,7 @@ test('a pretty line is for people, coloured only on demand', () => {
   ])
   const coloured = capture({ format: 'pretty', colour: true })
   coloured.logger.log('error', 'x')
-  assert.ok(coloured.lines[0]?.includes('\u001b[31mERROR\u001b[0m'))
+  assert.ok(coloured.lines[0]?.includes('\u001b[31mERROR\u001b[39m'))
 })
 
 test('colours are for terminals and never under NO_COLOR', () => {

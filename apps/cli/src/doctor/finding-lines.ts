@@ -1,9 +1,10 @@
 // Findings as a table: the state, the subject, what was found, and the advice below it.
 
+import { styleText } from 'node:util'
 import { alignColumns, type Output, printableReason, wrapText } from '@myelin/command'
 import type { Finding } from './finding.ts'
 
-const colours = { ok: 32, warning: 33, fault: 31 } as const
+const colours = { ok: 'green', warning: 'yellow', fault: 'red' } as const
 
 export function findingLines(findings: readonly Finding[], output: Output): string[] {
   const left = 'warning    '.length + Math.max(0, ...findings.map(({ about }) => about.length))
@@ -16,9 +17,9 @@ export function findingLines(findings: readonly Finding[], output: Output): stri
   })
   return alignColumns(rows).map((line) =>
     output.isColoured
-      ? line.replace(/^(?:ok|warning|fault)\b/, (state) => {
-          return `\u001b[${colours[state as Finding['state']]}m${state}\u001b[0m`
-        })
+      ? line.replace(/^(?:ok|warning|fault)\b/, (state) =>
+          styleText(colours[state as Finding['state']], state, { validateStream: false }),
+        )
       : line,
   )
 }

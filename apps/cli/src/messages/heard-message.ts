@@ -1,6 +1,7 @@
 // Prints a message or publication that has arrived: one line for people, one document with `--json`.
 
 import { once } from 'node:events'
+import { styleText } from 'node:util'
 import { type Output, payloadLine, printable, type ShownPayload } from '@myelin/command'
 import type { Publication, TopicGap } from '@myelin/fabric'
 
@@ -42,7 +43,7 @@ export function printArrival(output: Output, message: HeardMessage): void {
 
 function arrivalLine({ from, name, type, shown }: HeardMessage, isColoured: boolean): string {
   const head = `${name === '' ? from : printable(name)} ${printable(type)}:`
-  return `${isColoured ? `\u001b[1m${head}\u001b[0m` : head} ${textOf(shown)}`
+  return `${isColoured ? styleText('bold', head, { validateStream: false }) : head} ${textOf(shown)}`
 }
 
 export function printPublication(
