@@ -13,6 +13,10 @@ export function counted(count: number, one: string, many = `${one}s`): string {
   return `${numberText(count)} ${count === 1 ? one : many}`
 }
 
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}
+
 export function durationText(ms: number): string {
   if (ms < 10) return `${Math.round(Math.max(0, ms) * 10) / 10} ms`
   if (ms < 1000) return `${Math.round(ms)} ms`

@@ -7,7 +7,7 @@ import type { News } from '../agent.ts'
 import { Block, Panel } from '../blocks/block.tsx'
 import { Card } from '../blocks/card.tsx'
 import { state } from '../store.ts'
-import { counted, errorText } from '../words.ts'
+import { capitalized, counted, errorText } from '../words.ts'
 import { DeadLetters, Outbox } from './mail.tsx'
 
 const metrics = {
@@ -23,7 +23,7 @@ export function Health(): VNode {
   const { checks = [], hasAssistants } = state.news
   const well = checks.filter((line) => line.state === 'ok')
   const facts = [...Map.groupBy(well, ({ about }) => about)].map(
-    ([about, lines]) => [about, lines.map(({ says }) => says).join('\n')] as const,
+    ([about, lines]) => [capitalized(about), lines.map(({ says }) => says).join('\n')] as const,
   )
   return (
     <>
@@ -76,7 +76,7 @@ export function Troubles({ of: checks = [] }: { readonly of: News['checks'] }): 
             key={`${about} ${check} ${at}`}
             kind={kind}
             tone={tone}
-            title={view ? <a href={hrefOf(about)}>{view.title}</a> : about}
+            title={view ? <a href={hrefOf(about)}>{view.title}</a> : capitalized(about)}
           >
             <p>
               <bdi class="sentence">{errorText(says)}</bdi>
