@@ -24,9 +24,5 @@ export { textOf, textPart } from './part-text.ts'
 export { RemoteAgent, type RemoteAgentOptions, type RemoteAnswer } from './remote-agent.ts'
 export { type A2aHttpServer, type A2aServerOptions, type OfferedAgent, serveA2a } from './server.ts'
 export { sessionTransport } from './session-transport.ts'
-export {
-  checkReceipt,
-  type ReceiptClaims,
-  receiptExtensionUri,
-} from './tasks/task-receipt.ts'
+export { checkReceipt, type ReceiptClaims } from './tasks/task-receipt.ts'
 export { type A2aWorker, type NewArtifact, Turn } from './turn.ts'

@@ -43,15 +43,8 @@ export {
   strangerEntriesMax,
 } from './limits.ts'
 export type { MachineOwner, Need, Overview, ThreadLine } from './machine-owner.ts'
-export { fingerprintOf, type MachineTeam, type TeamMachine } from './machine-team.ts'
+export { fingerprintOf, type MachineTeam } from './machine-team.ts'
 export { normalPattern, patternsOverlap } from './path-pattern.ts'
 export { firstLine, plainLine, plainText } from './plain-text.ts'
 export { isSameProject } from './project-key.ts'
-export {
-  type Machine,
-  type Roster,
-  readRoster,
-  rosterType,
-  undisclosed,
-  writeRoster,
-} from './roster.ts'
+export { type Roster, readRoster, rosterType, writeRoster } from './roster.ts'

@@ -27,11 +27,11 @@ export {
   encodeSecurityBlock,
   securityContexts,
 } from './bpsec/security-block.ts'
-export { type Block, blockFlags, blockTypes, crcTypes } from './bundle/block.ts'
+export { blockFlags, blockTypes, crcTypes } from './bundle/block.ts'
 export { type Bundle, decodeBundle, encodeBundle, payloadOf } from './bundle/bundle.ts'
 export { createBundle } from './bundle/create-bundle.ts'
-export { type Endpoint, isEndpoint, nobody, nodeOf } from './bundle/endpoint.ts'
-export { type Extensions, readExtensions, withExtensions } from './bundle/extension-blocks.ts'
+export { type Endpoint, isEndpoint, nodeOf } from './bundle/endpoint.ts'
+export { readExtensions, withExtensions } from './bundle/extension-blocks.ts'
 export { fragmentBundle, reassembleBundle } from './bundle/fragment.ts'
 export { bundleFlags, dtnEpochMs, reportFlags } from './bundle/primary-block.ts'
 export {
@@ -42,7 +42,6 @@ export {
 export { DtnError } from './errors.ts'
 export { ByteStringReader, byteStringHead } from './layers/byte-strings.ts'
 export { type LayerStream, type TcpclOptions, TcpclSession } from './layers/tcpcl-session.ts'
-export { bundleBytesMax } from './limits.ts'
 export { BundleNode } from './node/bundle-node.ts'
 export type { BundleHandler, Delivery } from './node/delivery.ts'
 export { MemoryBundleStore } from './node/memory-store.ts'

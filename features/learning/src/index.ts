@@ -150,7 +150,6 @@ export { Aggregation } from './secure-aggregation/aggregation.ts'
 export { AggregationMember } from './secure-aggregation/member.ts'
 export type { AggregationTerms, Attendance, Consents } from './secure-aggregation/messages.ts'
 export { meanOfSum, quantise, type ValueScale } from './secure-aggregation/quantise.ts'
-export type { Roster } from './secure-aggregation/roster.ts'
 export { SeededRandom, splitMix64 } from './seeded-random.ts'
 export { ControlVariates } from './sessions/control-variates.ts'
 export { type DeviceState, deviceFault } from './sessions/device.ts'
@@ -167,12 +166,7 @@ export { partitionByLabel, partitionIid, shardRange } from './shard.ts'
 export type { StatementSigner } from './statement-signer.ts'
 export { networkFromFile, networkToFile } from './tensors/network-file.ts'
 export { networkToOnnx } from './tensors/onnx-file.ts'
-export {
-  decodeSafetensors,
-  encodeSafetensors,
-  type Tensor,
-  type TensorType,
-} from './tensors/safetensors.ts'
+export { decodeSafetensors, encodeSafetensors, type Tensor } from './tensors/safetensors.ts'
 export {
   type TrainingOptions,
   type TrainingProgress,

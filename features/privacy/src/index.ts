@@ -23,7 +23,6 @@ export {
   type Command,
   callHop,
   cellBytes,
-  encodeCommand,
   exponential,
   HopLayers,
   hopRequestBytes,

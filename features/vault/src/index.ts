@@ -2,7 +2,7 @@
  * Shared state that merges itself: each agent has a copy, signs its changes and takes those of others,
  * in any order.
  */
-export { type Batch, type BatchHead, batchOf } from './batches/batch.ts'
+export { type Batch, batchOf } from './batches/batch.ts'
 export type { ChangeKind } from './batches/content.ts'
 export { DataKeys } from './batches/data-keys.ts'
 export { UnreadableValue } from './batches/value-codec.ts'

@@ -1,4 +1,4 @@
 /** Maps the controls of compliance frameworks to mechanisms of Myelin. Programs get it from `myelin`. */
 
-export { type Control, frameworks } from './frameworks.ts'
+export { frameworks } from './frameworks.ts'
 export { type Mechanism, mechanisms } from './mechanisms.ts'

@@ -36,7 +36,7 @@ export {
 } from './dag/holdings.ts'
 export type { DagEvidence, DagMessage, DagRecord, Decided, Vertex } from './dag/messages.ts'
 export { type DagOptions } from './dag/options.ts'
-export type { DagReady, Outcome } from './dag/output.ts'
+export type { DagReady } from './dag/output.ts'
 export { type ClaimOptions, DagReplica } from './dag/replica.ts'
 export { isDecidedBy, isVertexBy } from './dag/signer.ts'
 export { ConsensusError } from './errors.ts'
@@ -63,7 +63,7 @@ export type {
   Vote,
 } from './pbft/messages.ts'
 export { type PbftOptions } from './pbft/options.ts'
-export type { Execution, Outgoing, PbftReady } from './pbft/output.ts'
+export type { Execution, PbftReady } from './pbft/output.ts'
 export { PbftNode } from './pbft/pbft-node.ts'
 export { faultyMax, quorumOf } from './pbft/quorum.ts'
 export { PbftReplica } from './pbft/replica.ts'
@@ -83,7 +83,6 @@ export {
   changeMembership,
   changeSimply,
   enterJoint,
-  isVoter,
   leaveJoint,
   type MemberChange,
   type MembersChange,
@@ -103,7 +102,7 @@ export type {
   SnapshotMark,
 } from './raft/messages.ts'
 export { isAtLeast } from './raft/messages.ts'
-export { type RaftOptions, raftDefaults } from './raft/options.ts'
+export { type RaftOptions } from './raft/options.ts'
 export type { Ready } from './raft/outbox.ts'
 export type { Progress } from './raft/progress.ts'
 export { committedIndex, voteOutcome } from './raft/quorum.ts'
@@ -111,7 +110,6 @@ export { RaftNode, type Role, type SavedState } from './raft/raft-node.ts'
 export { lostReplica, restoredReplica } from './replica/lost-replica.ts'
 export { memoryStorage } from './replica/memory-storage.ts'
 export type {
-  CommandOrigin,
   MemberLinks,
   ReplicaStorage,
   SavedReplica,
@@ -142,6 +140,5 @@ export { recoveredReplica, replayedStore } from './store/recovered-store.ts'
 export { SharedStore } from './store/shared-store.ts'
 export { StoreMember, type StoreMemberParts } from './store/store-member.ts'
 export type { StoredValue } from './store/store-state.ts'
-export type { Term } from './store/terms.ts'
 export { TimedStore } from './store/timed-store.ts'
 export type { ValueChange, ValueReader } from './store/value-change.ts'

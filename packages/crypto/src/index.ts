@@ -80,7 +80,7 @@ export {
 export { CipherState } from './noise/cipher-state.ts'
 export type { HandshakeOptions } from './noise/handshake-options.ts'
 export { HandshakeState, type TransportCiphers } from './noise/handshake-state.ts'
-export { type HandshakePattern, parsePattern, patternNames } from './noise/patterns.ts'
+export { parsePattern, patternNames } from './noise/patterns.ts'
 export { type NoiseKem, type NoiseKeyPair, parseProtocolName } from './noise/protocol-name.ts'
 export type { XWingOpener } from './public-keys/busy-xwing.ts'
 export {

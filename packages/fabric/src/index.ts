@@ -25,8 +25,7 @@ export { type BackoffOptions, backoffMs } from '@myelin/base'
 export type { Agent } from './agent.ts'
 export { judgeOf } from './agent-mail.ts'
 export type { PeerTarget } from './connections/address-book.ts'
-export { AddressBook, type KnownPeer, type Meeting } from './connections/address-book.ts'
-export { type CircuitOptions } from './connections/circuit-breaker.ts'
+export { AddressBook, type KnownPeer } from './connections/address-book.ts'
 export { type CloseOptions, closeRules } from './connections/closing.ts'
 export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
 export type { HandshakeCounts } from './connections/handshake-limiter.ts'
@@ -34,7 +33,7 @@ export { Keeper, type KeepOptions } from './connections/keeper.ts'
 export { messageLimitText } from './connections/message-limit.ts'
 export { isNearAddress } from './connections/near-address.ts'
 export type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
-export type { PoolOptions, PoolStats } from './connections/pool.ts'
+export type { PoolStats } from './connections/pool.ts'
 export { isCallable, onlyCamouflagedEntry, onlyMixesEntry } from './connections/record-entries.ts'
 export { parseRelayAddress, relayAddressText } from './connections/relay-address.ts'
 export type {
@@ -108,7 +107,6 @@ export { openReceipt, type Receipt, type ReceiptTerms, verifyReceipt } from './m
 export {
   openReceipts,
   type ReceiptEntry,
-  type ReceiptFault,
   type ReceiptReason,
   signReceipts,
 } from './mailbox/receipts.ts'
@@ -149,7 +147,6 @@ export type { MessageReader } from './reading/reader.ts'
 export {
   fetchFromRelays,
   handOverBy,
-  type RelayAgent,
   registerRelayTypes,
   relayKeepers,
   serveAsRelay,

@@ -2,7 +2,7 @@
  * Permissions for message types by role, rate limits, and a log of every refusal.
  */
 
-export { Allowance, type Rates } from './allowance.ts'
+export { type Rates } from './allowance.ts'
 export { containedFault, containedFaultKind } from './contained-fault.ts'
 export { type Alarm, type AnomalyKind } from './detectors/alarm.ts'
 export { AnomalyWatch } from './detectors/anomaly-watch.ts'
@@ -23,13 +23,7 @@ export {
   type Voucher,
 } from './judgement.ts'
 export { defaultPolicy } from './policy/default-policy.ts'
-export {
-  NetworkList,
-  type Networks,
-  networkOf,
-  networkProblem,
-  parseNetwork,
-} from './policy/network-list.ts'
+export { NetworkList, networkOf, networkProblem, parseNetwork } from './policy/network-list.ts'
 export { allows, checkPolicy, type Policy, type RoleRules } from './policy/policy.ts'
 export { readPolicyDocument } from './policy/policy-document.ts'
 export type { AccessRequest, PolicyEngine } from './policy/policy-engine.ts'
@@ -46,13 +40,8 @@ export {
 } from './response/response-rules.ts'
 export type { Restraint } from './response/restraints.ts'
 export type { Grant } from './rulebook.ts'
-export {
-  type RecordedEvent,
-  type SecurityEvent,
-  SecurityLog,
-  type Severity,
-} from './security-log.ts'
-export { type Rate, TokenBucket } from './token-bucket.ts'
+export { type RecordedEvent, type SecurityEvent, SecurityLog } from './security-log.ts'
+export { TokenBucket } from './token-bucket.ts'
 export type { Access, AccessTerms } from './tokens/access-terms.ts'
 export {
   issueAccessToken,

@@ -15,7 +15,7 @@ export {
   type FoundBy,
 } from './discovery/directory.ts'
 export { decodeDnsSd, encodeAnnouncement, encodeQuestion } from './discovery/dns-sd.ts'
-export { type MdnsNetwork, type MdnsParts, mdns } from './discovery/mdns.ts'
+export { type MdnsNetwork, mdns } from './discovery/mdns.ts'
 export {
   type Announcement,
   type Discovery,
@@ -31,7 +31,6 @@ export {
   type Delivery,
   type GossipOptions,
   type GossipParts,
-  type Listener,
   type Verdict,
 } from './gossip/ports.ts'
 export { Publisher, type PublisherParts } from './gossip/publisher.ts'

@@ -34,7 +34,7 @@ export {
   type RunningJob,
   type SubmitOptions,
 } from '@myelin/jobs'
-export { createLogger, type LogStream, rotatingFile, streamSink } from '@myelin/logs'
+export { createLogger, type LogStream, streamSink } from '@myelin/logs'
 export type { SessionStream } from '@myelin/session'
 export { jsonType } from '@myelin/wire'
 export { readPolicyFile } from './admission/policy-file.ts'
@@ -104,8 +104,8 @@ export { openDoor } from './door/serve-door.ts'
 export type { AgentFeatures } from './features/agent-features.ts'
 export { judgeDisk, spanText } from './health/health-lines.ts'
 export { restingHealth } from './health/resting-health.ts'
-export { isAgentHome, keyFileName } from './home/agent-keys.ts'
-export { type Home, openHome } from './home/home.ts'
+export { isAgentHome } from './home/agent-keys.ts'
+export { openHome } from './home/home.ts'
 export {
   meshKeyPath,
   openMeshKey,
@@ -115,7 +115,7 @@ export {
 export { PeerMemory } from './home/peer-memory.ts'
 export type { AgentMesh } from './mesh/agent-mesh.ts'
 export type { AnycastOptions } from './mesh/anycast.ts'
-export type { AgentResources, PressureEvent } from './resources/agent-resources.ts'
+export type { AgentResources } from './resources/agent-resources.ts'
 export {
   type AgentWorkers,
   type AgentWorkersOptions,

@@ -37,7 +37,7 @@
 
 export { type DatagramFault, DatagramOpener, DatagramSealer } from './datagrams/datagram.ts'
 export { DatagramBatch, readDatagramMessages } from './datagrams/datagram-messages.ts'
-export { closeCodes, explanations, refusal, SessionError, type SessionErrorCode } from './errors.ts'
+export { closeCodes, refusal, SessionError, type SessionErrorCode } from './errors.ts'
 export { acceptSession, dialSession, refuseStream } from './establish.ts'
 export { type Credentials, credentialsOf, decodeCredentials } from './handshake/credentials.ts'
 export type { EarlyMessage } from './handshake/early-data.ts'
@@ -51,15 +51,12 @@ export {
   resumeHandshake,
 } from './handshake/handshake.ts'
 export {
-  type Accept,
   decodeAccept,
   decodeFinish,
   decodeHello,
   encodeAccept,
   encodeFinish,
   encodeHello,
-  type Finish,
-  type Hello,
 } from './handshake/handshake-payload.ts'
 export type { Established, HandshakeContext, HandshakeStep } from './handshake/handshake-steps.ts'
 export { NewestRecords, type RecordMark } from './handshake/newest-records.ts'
@@ -67,7 +64,6 @@ export { NonceCache } from './handshake/nonce-cache.ts'
 export type { OwnBinding } from './handshake/proof-parts.ts'
 export type { AwaitingConfirmation } from './handshake/resumed-handshake.ts'
 export { Resumptions, type Ticket } from './handshake/resumptions.ts'
-export { Lingering } from './lingering.ts'
 export { AnswerReader } from './messages/answer-reader.ts'
 export { Bandwidth } from './messages/bandwidth.ts'
 export { IncomingMessage } from './messages/incoming.ts'
@@ -77,9 +73,7 @@ export type { RequestOptions } from './messages/requests.ts'
 export type { ServedRequest } from './messages/served.ts'
 export {
   type Abilities,
-  type Agreement,
   defaultAbilities,
-  type Extension,
   handshakePatterns,
   needsScheme,
   type PlainSuite,
@@ -92,7 +86,7 @@ export { checkBinding, signBinding } from './post-quantum/binding.ts'
 export { RecordBuffers } from './records/record-buffers.ts'
 export { Releases } from './releases.ts'
 export type { Redial } from './roaming/mover.ts'
-export type { SendOptions, Session, SessionStats } from './session.ts'
+export type { Session, SessionStats } from './session.ts'
 export {
   type Admission,
   type Candidate,

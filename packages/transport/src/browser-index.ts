@@ -2,7 +2,6 @@
 // browsers have.
 
 export {
-  type Address,
   addressFaults,
   parseAddress,
   splitPeer,
@@ -28,7 +27,6 @@ export type {
   Listener,
   StreamLanes,
   StreamTransport,
-  Transport,
 } from './ports.ts'
 export { transports } from './transports.ts'
 export {
@@ -37,4 +35,3 @@ export {
   MessageStream,
   type MessageStreamNames,
 } from './websocket/message-stream.ts'
-export { websocketClient } from './websocket/websocket-client.ts'

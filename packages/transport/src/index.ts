@@ -3,7 +3,6 @@
  * and their implementations.
  */
 export {
-  type Address,
   addressFaults,
   ipcAddress,
   ipcPath,
@@ -43,7 +42,6 @@ export type {
   Listener,
   StreamLanes,
   StreamTransport,
-  Transport,
 } from './ports.ts'
 export { findQuicOpenssl, type QuicOpensslFound } from './quic/engine-choice.ts'
 export { type QuicOptions, quic } from './quic/quic.ts'
@@ -65,7 +63,7 @@ export type { TlsPeer, TlsVerifier } from './tls/tls-peer.ts'
 export { pinOf } from './tls/tls-pins.ts'
 export { transports } from './transports.ts'
 export type { UdpTransport } from './udp/udp.ts'
-export { type MulticastOptions, udp } from './udp/udp.ts'
+export { udp } from './udp/udp.ts'
 export type { UdpSocket } from './udp/udp-socket.ts'
 export {
   type MessageEvents,

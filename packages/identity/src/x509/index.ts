@@ -121,7 +121,7 @@ export {
   judgeOcspResponse,
   type OcspResponse,
 } from './revocation/ocsp-response.ts'
-export type { RevocationFault, RevocationMode } from './revocation/revocation-check.ts'
+export type { RevocationMode } from './revocation/revocation-check.ts'
 export {
   decodeRevocationList,
   entryKey,

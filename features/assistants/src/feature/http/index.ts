@@ -12,7 +12,7 @@
  * console.log(`${server.url}/mcp`)
  * ```
  */
-export { type LocalRoutes, readJson, refuse, serveLocally } from './local-server.ts'
+export { type LocalRoutes, refuse, serveLocally } from './local-server.ts'
 export type { LocalService } from './local-service.ts'
 export { mcpRoutes } from './mcp-routes.ts'
 export { McpTokens } from './mcp-tokens.ts'
