@@ -40,6 +40,8 @@ function parseIp6(text: string): Uint8Array | undefined {
   const halves = text.split('::')
   if (halves.length > 2) return undefined
   const [head = '', tail] = halves
+  // An IPv4 address may only stand at the end.
+  if (tail !== undefined && head.includes('.')) return undefined
   const before = groupsOf(head)
   const after = tail === undefined ? [] : groupsOf(tail)
   if (before === undefined || after === undefined) return undefined

@@ -65,6 +65,7 @@ test('networks are read strictly, with a name for each slip', () => {
     '192.0.02.0/24': 'network_address',
     '192.0.2/24': 'network_address',
     '1::2::3': 'network_address',
+    '1.2.3.4::': 'network_address',
     '1:2:3:4:5:6:7:8:9': 'network_address',
     '1:2:3:4:5:6:7::8': 'network_address',
     '1:2:3:4:5:6::8': undefined,
