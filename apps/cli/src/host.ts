@@ -47,8 +47,11 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     callsOf: async (agent) =>
       (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),
-    connectAgent: async (home) =>
-      (await (await import('@myelin/node/control')).connectControl(home)) as never,
+    connectAgent: async (home) => {
+      const { refusingOutdated } = await import('./agent/outdated-daemon.ts')
+      const control = await (await import('@myelin/node/control')).connectControl(home)
+      return refusingOutdated(control, home) as never
+    },
     callAgent: async (home, method, params) =>
       (await import('@myelin/node/control/call')).callAgent(home, method as never, params as never),
     stopAgent: async (home) =>
