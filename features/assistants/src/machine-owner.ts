@@ -42,7 +42,7 @@ export interface ThreadLine {
 export interface Overview {
   readonly nowMs: number
   readonly owner: string
-  /** Of the owner's key. An agent of an earlier version gives none. */
+  /** Of the owner's key. */
   readonly fingerprint?: string
   readonly machine: string
   readonly needs: readonly Need[]
@@ -59,7 +59,7 @@ export interface Overview {
     readonly isOwn: boolean
     readonly isAccepted: boolean
   }[]
-  /** Owners whom the person has refused, the latest first. An agent of an earlier version lists none. */
+  /** Owners whom the person has refused, the latest first. */
   readonly refused?: readonly {
     readonly owner: string
     /** Names the owner in `decide`, which accepts it again. */

@@ -141,6 +141,7 @@ export class ProgramWorker {
     const terms = {
       stackSeparator,
       canBeLive: true,
+      // Python of 0.4.0 looks for these two.
       canBlock: true,
       takesTrace: true,
     }

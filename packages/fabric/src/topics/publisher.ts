@@ -40,7 +40,6 @@ interface Subscriber {
   version: number
   /** When the session began in which the complete list arrived. */
   openedMs: number
-  /** Undefined for an agent before 0.4.0. */
   positions: PositionSender | undefined
 }
 

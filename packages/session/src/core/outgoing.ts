@@ -33,7 +33,6 @@ export interface OutgoingParts {
   readonly types: TypeNames
   readonly requests: Requests
   readonly session: { readonly path: { start(): void } }
-  /** Whether the peer knows request notes. */
 }
 
 export class Outgoing {
