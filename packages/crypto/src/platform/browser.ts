@@ -14,7 +14,9 @@ import { missing } from './browser-keys.ts'
 export {
   createPrivateKey,
   createPublicKey,
+  decapsulate,
   diffieHellman,
+  encapsulate,
   KeyObject,
   sign,
   verify,
