@@ -134,7 +134,11 @@ async function layEntry(): Promise<void> {
     `export const { ${names.join(', ')} } = createRequire(import.meta.url)('./node.mjs')`,
   ]
   writeFileSync(join(target, 'index.mjs'), `${lines.join('\n')}\n`)
-  writeFileSync(join(target, 'index.d.ts'), `export * from './api/index.js'\n`)
+  // The compiler can write an inferred type into a program's declarations only if it has loaded an entry point with that name.
+  const loaded = ['base', 'fabric', 'feature', 'identity', 'vault', 'wire'].map(
+    (name) => `import type {} from './api/${name}.js'\n`,
+  )
+  writeFileSync(join(target, 'index.d.ts'), `${loaded.join('')}export * from './api/index.js'\n`)
 }
 
 /** The package needs what its workspaces need, from the same versions on. */

@@ -1,5 +1,13 @@
 // The published names of `myelin/fabric`.
 
+export type {
+  ContractMail,
+  ContractTopics,
+  DeadLetter,
+  MailboxStats,
+  MessageReader,
+  TakenMail,
+} from '@myelin/fabric'
 export {
   type Agent,
   type AgentMail,

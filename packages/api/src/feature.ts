@@ -4,6 +4,14 @@
  * @see docs/guides/writing-a-feature.md
  */
 
+export type {
+  ChoiceSetting,
+  FlagSetting,
+  Group,
+  IntegerSetting,
+  ListSetting,
+  TextSetting,
+} from '@myelin/feature'
 export {
   type AnyFeature,
   type Attachment,

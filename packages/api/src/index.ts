@@ -1,6 +1,7 @@
 // The published names of `myelin`.
 
 export { MyelinError } from '@myelin/base'
+export type { StandardSchema } from '@myelin/base/contracts'
 export { type Contract, contract } from '@myelin/base/contracts'
 export {
   type AgentMail,
@@ -13,7 +14,20 @@ export {
 } from '@myelin/fabric'
 export { NodeError, type NodeErrorCode } from '@myelin/feature'
 export type { AgentGroups } from '@myelin/groups/feature'
-export type { JobHandler, JobState, JobStatus, RunningJob } from '@myelin/jobs'
+export type {
+  HistoryEntry,
+  Job,
+  JobErrorCode,
+  JobHandler,
+  JobState,
+  JobStatus,
+  RunningJob,
+  SignedResult,
+  StepOptions,
+  SubmitOptions,
+  WorkOptions,
+} from '@myelin/jobs'
+export type { AgentJobs, JobWorker } from '@myelin/jobs/feature'
 export {
   type AgentDiscovery,
   type AgentFeatures,
@@ -62,5 +76,6 @@ export {
   type TrustedPeer,
 } from '@myelin/node'
 export type { SessionStream } from '@myelin/session'
-export type { AgentVaults } from '@myelin/vault/feature'
+export type { RetainedTopics } from '@myelin/topics/feature'
+export type { AgentVaults, VaultOffer } from '@myelin/vault/feature'
 export { jsonType } from '@myelin/wire'

@@ -79,6 +79,7 @@ export {
 export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
 export type { MailOptions } from './mailbox/mail-options.ts'
 export { decodeMails, MailPack } from './mailbox/mail-pack.ts'
+export type { MailboxStats } from './mailbox/mailbox.ts'
 export { Mailbox } from './mailbox/mailbox.ts'
 export { MemoryMailStore } from './mailbox/memory-store.ts'
 export { joinCosts, type RouteCost, type RoutePreference, scoreOf } from './mailbox/navigator.ts'

@@ -23,6 +23,8 @@ import {
 import type { JobMethods } from './protocol.ts'
 import { settings } from './settings.ts'
 
+export type { JobWorker } from './job-worker.ts'
+
 /** A shell does not wait long for a keeper that is away. */
 const hurried = { timeoutMs: 1000 }
 

@@ -11,6 +11,8 @@ import type { TopicMethods } from './protocol.ts'
 import type { Retaining } from './retaining.ts'
 import { settings } from './settings.ts'
 
+export type { RetainedTopics } from './members.ts'
+
 interface Shape {
   readonly attached: { readonly topics: RetainedTopics; retaining(): Promise<Retaining> }
   readonly atDoor: { readonly topics: RetainedTopics }

@@ -15,6 +15,8 @@ import {
 } from './names.ts'
 import type { VaultMethods } from './protocol.ts'
 
+export type { VaultOffer } from './agent-vaults.ts'
+
 const methods = [
   'ask',
   'check',
