@@ -38,7 +38,7 @@ test('the pretty format is for people, with colours where a terminal is', () => 
   for (const isTTY of [false, true]) {
     const { log, written } = configured({ format: 'pretty', level: 'trace' }, isTTY)
     log.logger.log('trace', 'detail', { n: 1 })
-    const coloured = '\u001b[90mTRACE\u001b[0m detail'
+    const coloured = '\u001b[90mTRACE\u001b[39m detail'
     assert.ok(written.stdout.includes(isTTY ? coloured : 'Z TRACE detail n=1\n'))
   }
 })
