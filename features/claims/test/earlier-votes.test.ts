@@ -24,7 +24,7 @@ for (const [size, needed] of [
         id: '0',
         handle() {},
         async send() {},
-        ping: async (member: string) => assert.ok(Number(member) <= reached),
+        sessions: { ping: async (member: string) => assert.ok(Number(member) <= reached) },
       }
       const found = askForEarlierVotes({ agent, clock, members } as unknown as AskingParts)
       await clock.advance(1500)

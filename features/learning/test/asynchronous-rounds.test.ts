@@ -25,7 +25,7 @@ function openRounds() {
       handlers.set(type, handler)
       return { [Symbol.dispose]: () => handlers.delete(type) }
     },
-    watchPeers: () => ({ [Symbol.dispose]: () => {} }),
+    sessions: { watch: () => ({ [Symbol.dispose]: () => {} }) },
     peers: () => [],
   } as unknown as Agent
   const clock = new VirtualClock()

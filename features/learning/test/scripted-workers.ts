@@ -19,12 +19,16 @@ export class ScriptedWorkers {
       return { [Symbol.dispose]: () => this.#handlers.delete(type) }
     },
     handleStream: () => ({ [Symbol.dispose]: () => {} }),
-    watchPeers: (watcher: Watcher) => {
-      this.#watchers.add(watcher)
-      return { [Symbol.dispose]: () => this.#watchers.delete(watcher) }
+    sessions: {
+      watch: (watcher: Watcher) => {
+        this.#watchers.add(watcher)
+        return { [Symbol.dispose]: () => this.#watchers.delete(watcher) }
+      },
     },
     peers: () => [],
-    traffic: () => ({ bytesSent: 0, bytesReceived: 0, messagesSent: 0, messagesReceived: 0 }),
+    stats: () => ({
+      traffic: { bytesSent: 0, bytesReceived: 0, messagesSent: 0, messagesReceived: 0 },
+    }),
   } as unknown as Agent
 
   async call(from: string, type: string, payload: unknown): Promise<unknown> {
