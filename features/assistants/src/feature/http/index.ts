@@ -1,16 +1,6 @@
 /**
  * The HTTP server of an agent for this machine, with MCP for assistants that speak it over HTTP. It
  * is an entry of its own, so that it is loaded when it is needed.
- *
- * ```ts
- * // Fragment: the package `myelin` does not export this entry.
- * import { type McpRoutesParts, mcpRoutes, serveLocally } from '@myelin/assistants/http'
- *
- * declare const parts: McpRoutesParts
- *
- * const server = await serveLocally({ port: 0, routes: [mcpRoutes(parts)], logger: parts.logger })
- * console.log(`${server.url}/mcp`)
- * ```
  */
 export { type LocalRoutes, refuse, serveLocally } from './local-server.ts'
 export type { LocalService } from './local-service.ts'
