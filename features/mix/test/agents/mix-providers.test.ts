@@ -8,9 +8,8 @@ import { type Name, names, patienceMs, privateSwarm } from '@myelin/fixtures/age
 import { agentIdOf, publicKeyOf, sealMail } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
-import type { AgentRelay } from '../../../../packages/node/src/relay/agent-relay.ts'
 
-const relayOf = (agent: NodeAgent) => (agent as unknown as { relay: AgentRelay }).relay
+const relayOf = (agent: NodeAgent) => agent.network.relay ?? assert.fail('no relay')
 
 /** Ben is the relay of fay. */
 async function swarm(seed: number) {
