@@ -108,8 +108,8 @@ async function seatLiars(scene: Scene, coder: Assistant): Promise<Map<Actor, Uin
     [insider, 'helper'],
     [outsider, 'reviewer'],
   ] as const) {
-    const publishing = agent.fabric.publish.bind(agent.fabric)
-    agent.fabric.publish = (topic, payload, options) => {
+    const publishing = agent.fabric.topics.publish
+    agent.fabric.topics.publish = (topic, payload, options) => {
       const type = agent.types.get('assistant-roster')
       if (type !== undefined && options?.isFor?.(scene.agent.id) === true)
         rosters.set(agent, type.encode(payload))
