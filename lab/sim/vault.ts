@@ -289,7 +289,7 @@ class Swarm {
       const changes = this.#changes.get(content) ?? entries.changesIn(place, place)
       this.#changes.set(content, changes)
       const counting = changes.filter((one) =>
-        vault.replica.counts({ ...one, cell: { ...one.cell, place } }),
+        vault.replica.verdicts.counts({ ...one, cell: { ...one.cell, place } }),
       )
       return counting.flatMap((one) => (one.kind === 'set' ? [entryValue([one])] : []))
     })

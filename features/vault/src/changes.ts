@@ -7,6 +7,8 @@ import { withSource } from './batches/foreign-values.ts'
 import { decodeValue } from './entry-value.ts'
 import { VaultError } from './errors.ts'
 import type { StoredBatch, VaultStore } from './ports.ts'
+import type { Copy } from './replica/clean-plan.ts'
+import { type ConflictReason, findConflicts } from './replica/conflicts.ts'
 import type { PlacedChange } from './replica/entries.ts'
 import { wallMsOf } from './stamp.ts'
 
@@ -20,6 +22,30 @@ export interface VaultChange {
   readonly atMs: number
   /** Names its batch in this copy, for `receipt`. */
   readonly place: number
+}
+
+/** A change that does not show, although no writer has replaced it knowingly. */
+export interface VaultConflict extends VaultChange {
+  /** `concurrent`: a change has won whose writer had not seen it. `revoked`: its writer's right had ended. */
+  readonly reason: ConflictReason
+}
+
+/** The changes in the last `count` batches, the latest first. */
+export function latestChanges(copy: Copy, count: number): readonly VaultChange[] {
+  const { size } = copy.store
+  const changes = copy.replica.entries.changesIn(Math.max(1, size - count + 1), size)
+  return describeCounting(copy, changes).toReversed()
+}
+
+/** The changes of an entry, the oldest first. */
+export function historyOf(copy: Copy, key: string): readonly VaultChange[] {
+  return describeCounting(copy, copy.replica.entries.history(key))
+}
+
+export function conflictsBelow(copy: Copy, prefix: string): readonly VaultConflict[] {
+  return findConflicts(copy)
+    .filter(({ change }) => change.key.startsWith(prefix))
+    .map(({ change, reason }) => Object.assign(describeChange(change, copy.store), { reason }))
 }
 
 export function describeChange(
@@ -39,4 +65,12 @@ export function describeChange(
     place: cell.place,
   }
   return withSource(described, [change])
+}
+
+function describeCounting(
+  { replica, store }: Copy,
+  changes: readonly PlacedChange[],
+): VaultChange[] {
+  const counting = changes.filter((change) => replica.verdicts.counts(change))
+  return counting.map((change) => describeChange(change, store))
 }

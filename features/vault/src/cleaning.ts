@@ -111,9 +111,9 @@ export class Cleaning {
   #checkpoint(isNeeded: boolean): Checkpoint | undefined {
     const { replica } = this.#parts
     if (!isNeeded && !replica.needsSecondFormat) return undefined
-    const grants = replica.permitBatches().flatMap((stored) => {
-      const isGrant = replica
-        .permitsIn(stored)
+    const grants = replica.permits.batches().flatMap((stored) => {
+      const isGrant = replica.permits
+        .in(stored)
         .some((one) => (isOwning(one) ? one.agent !== one.by : one.keeps !== undefined))
       const batch = isGrant ? batchOf({ ...stored, headBytes: stored.head }) : undefined
       return batch?.ok ? [batch.value] : []

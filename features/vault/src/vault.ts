@@ -1,14 +1,19 @@
 // A vault as programs use it: keys and values that several agents share. Each of them has a copy,
 // which it can read and change without a connection.
 
-import { type Clock, hexEncode, isPromise, type Random } from '@myelin/base'
+import { hexEncode } from '@myelin/base'
 import { is } from '@myelin/base/options'
 import type { AgentId } from '@myelin/identity'
 import type { Batch, SeenBatch } from './batches/batch.ts'
-import { sealedHashOf, splitContent } from './batches/content.ts'
-import { type DataKeys, keyMark } from './batches/data-keys.ts'
-import { describeChange, type VaultChange } from './changes.ts'
-import { Cleaning, type VaultCleaned } from './cleaning.ts'
+import { keyMark } from './batches/data-keys.ts'
+import {
+  conflictsBelow,
+  historyOf,
+  latestChanges,
+  type VaultChange,
+  type VaultConflict,
+} from './changes.ts'
+import type { VaultCleaned } from './cleaning.ts'
 import {
   type EntryChange,
   type ListedUpdates,
@@ -16,80 +21,36 @@ import {
   readableValue,
   updatesOf,
 } from './entry-value.ts'
-import { checkOptions, unreadable, VaultError } from './errors.ts'
-import { KeyIndex } from './keys/key-index.ts'
-import { changesRules, keysRules, syncRules, writeRules } from './options.ts'
-import type { StoredBatch, VaultMembers, VaultSigner, VaultStore, VaultSynced } from './ports.ts'
-import { BatchTree } from './receipts/batch-tree.ts'
-import { encodeProof, type VaultProof } from './receipts/proof.ts'
-import { signReceipt } from './receipts/receipt.ts'
+import { checkOptions, VaultError } from './errors.ts'
+import type { KeyRange } from './keys/key-tree.ts'
+import { Opening, type VaultParts } from './opening.ts'
+import {
+  changesRules,
+  keysRules,
+  syncRules,
+  type VaultKeysOptions,
+  type VaultSyncOptions,
+  type VaultWriteOptions,
+  writeRules,
+} from './options.ts'
+import type { VaultMembers, VaultSynced } from './ports.ts'
+import { proveEntry } from './prove-entry.ts'
+import type { VaultProof } from './receipts/proof.ts'
 import { checkReplica, type ReplicaCheck } from './replica/check.ts'
-import type { Copy } from './replica/clean-plan.ts'
-import { type ConflictReason, countDropped, findConflicts } from './replica/conflicts.ts'
-import type { Piece, PlacedChange } from './replica/entries.ts'
-import { Lacks, lackMend, lackTexts, type VaultLack } from './replica/lacks.ts'
-import { Replica, type Taken } from './replica/replica.ts'
-import { Writer, type WriteTerms } from './replica/writer.ts'
+import { countDropped } from './replica/conflicts.ts'
+import type { Lacks, VaultLack } from './replica/lacks.ts'
+import type { Replica, Taken } from './replica/replica.ts'
+import type { WriteTerms } from './replica/writer.ts'
 import { type ConsentRecord, consentRecords } from './rights/consents.ts'
-import { Permissions } from './rights/permissions.ts'
 import type { VaultRight, VaultRule } from './rights/permits.ts'
-import { Sharing } from './sharing.ts'
-import { HybridClock } from './stamp.ts'
 import { isEntryKey, type VaultTransaction } from './transaction.ts'
-import { Transactions } from './transactions.ts'
 import { decodeVersion, encodeVersion } from './version.ts'
 import { ChangeFeed, type VaultChangesOptions } from './watch/change-feed.ts'
 import type { WatchedVaultChange } from './watch/change-pages.ts'
-
-export interface VaultParts {
-  readonly id: Uint8Array
-  readonly founder: AgentId
-  /** The owner that has shared the vault with this agent, if that is not the founder. */
-  readonly inviter?: AgentId | undefined
-  readonly store: VaultStore
-  readonly keys: DataKeys
-  readonly signer: VaultSigner
-  readonly clock: Pick<Clock, 'wallMs'> & Partial<Pick<Clock, 'setTimer'>>
-  readonly random: Random
-  /** Stores the data keys. Called before one is used. */
-  keepKeys(keys: DataKeys): void
-  /** Gets what is thrown after a batch was taken, for example by a callback of `watch`. */
-  watcherFailed?(error: unknown): void
-}
-
-export interface VaultKeysOptions {
-  /** Only keys that sort behind this one. */
-  readonly after?: string | undefined
-  readonly limit?: number | undefined
-}
-
-export interface VaultWriteOptions {
-  /** The changes are stored only if this lock, such as that of a cluster, is still held then. */
-  readonly lock?: { assertHeld(): void } | undefined
-}
-
-export interface VaultSyncOptions {
-  /** Waits until this copy has this `version` of another one. */
-  readonly version?: string | undefined
-  /** Waits until so many other members have all that this copy had at the call. */
-  readonly copies?: number | 'all' | undefined
-  readonly signal?: AbortSignal | undefined
-}
-
-/** A change that does not show, although no writer has replaced it knowingly. */
-export interface VaultConflict extends VaultChange {
-  /** `concurrent`: a change has won whose writer had not seen it. `revoked`: its writer's right had ended. */
-  readonly reason: ConflictReason
-}
+import { type VaultNews, Watchers } from './watch/watchers.ts'
 
 /** The properties of a vault that change, at one moment. */
 export type VaultStatus = Pick<Vault, 'isReadable' | 'isAwaitingContent' | 'lack' | 'size'>
-
-/** A batch that this copy has taken. */
-export interface VaultNews {
-  readonly batch: Batch
-  readonly taken: Taken
-}
 
 export class Vault implements AsyncDisposable {
   /** Hexadecimal. */
@@ -100,17 +61,9 @@ export class Vault implements AsyncDisposable {
   feed!: ChangeFeed
   lacks!: Lacks
   #parts!: VaultParts
-  #permissions!: Permissions
-  #writer!: Writer
-  #transactions!: Transactions
-  readonly #watchers = new Set<(news: VaultNews) => void>()
+  #opening!: Opening
+  readonly #watchers = new Watchers()
   readonly #guards = new Set<() => void>()
-  #members: VaultMembers | undefined
-  #index!: KeyIndex
-  #tree!: BatchTree
-  #copy!: Copy
-  #cleaning!: Cleaning
-  #sharing!: Sharing
 
   constructor(parts: VaultParts) {
     this.id = hexEncode(parts.id)
@@ -119,51 +72,22 @@ export class Vault implements AsyncDisposable {
       // Further permits of the same parcel may settle it.
       if (taken.permits.length > 0 && this.hasCoOwners) queueMicrotask(() => this.review())
     })
-    this.watch(({ batch, taken }) => this.#writer.reviewSums(batch, taken))
+    this.watch(({ batch, taken }) => this.#opening.writer.reviewSums(batch, taken))
   }
 
   /** Begins with what a store has. After a failed write, the same vault goes on with a new opening of its file. */
   protected load(parts: VaultParts): void {
-    this.#transactions?.close()
+    this.#opening?.transactions.close()
     this.#parts = parts
-    this.#permissions = new Permissions(parts.founder)
-    const clock = new HybridClock(parts.clock)
-    const shared = { ...parts, vault: parts.id, clock, permissions: this.#permissions }
-    this.replica = new Replica(shared)
-    this.#index = new KeyIndex({ ...parts, replica: this.replica })
-    this.#tree = new BatchTree(parts.store)
-    this.lacks = new Lacks({ ...parts, replica: this.replica, permissions: this.#permissions })
-    this.#writer = new Writer({
-      ...shared,
-      replica: this.replica,
-      written: this.took,
-    })
-    this.#copy = { replica: this.replica, store: parts.store, permissions: this.#permissions }
-    this.#cleaning = new Cleaning({
-      ...parts,
-      ...this.#copy,
-      tree: this.#tree,
-      index: this.#index,
-      isAtOwner: (batch) => this.#members?.isAtOwner(batch) === true,
-    })
-    this.#sharing = new Sharing({
-      ...parts,
-      ...this.#copy,
-      writer: this.#writer,
-      members: () => this.#members,
-    })
-    this.#transactions = new Transactions({
-      writer: this.#writer,
-      changesOf: (key) => this.#changesOf(key),
-      lastPosition: () => parts.store.size,
-      requireKeys: () => this.#requireKeys(),
-      requireRight: (key) => this.#requireRight(key),
-    })
+    this.#opening = new Opening(parts, this.#watchers)
+    const { replica, lacks, index } = this.#opening
+    this.replica = replica
+    this.lacks = lacks
     const followed = {
       ...parts,
-      replica: this.replica,
+      replica,
       self: parts.signer.agent,
-      keysIn: (range: Parameters<KeyIndex['list']>[0]) => this.#index.list(range),
+      keysIn: (range: KeyRange) => index.list(range),
     }
     if (this.feed === undefined) this.feed = new ChangeFeed(followed)
     else this.feed.load(followed)
@@ -175,58 +99,58 @@ export class Vault implements AsyncDisposable {
 
   /** Returns a value as this agent knows it. Undefined if there is none. */
   get<Value = unknown>(key: string): Value | undefined {
-    return readableValue(key, this.#transactions.read(key)) as Value | undefined
+    return readableValue(key, this.#opening.transactions.read(key)) as Value | undefined
   }
 
   /** The changes of which an entry consists, for programs in other processes. */
   entry(key: string): readonly EntryChange[] {
-    return this.#transactions.read(key)
+    return this.#opening.transactions.read(key)
   }
 
   /** The updates of a document, for the library that merges them. */
   updates(key: string): readonly Uint8Array[] {
-    return updatesOf(this.#transactions.read(key))
+    return updatesOf(this.#opening.transactions.read(key))
   }
 
   /** The same as an export has them. */
   listedUpdates(key: string): ListedUpdates {
-    return listedUpdates(this.#transactions.read(key))
+    return listedUpdates(this.#opening.transactions.read(key))
   }
 
   /** The keys with a prefix, sorted. For pages, pass a `limit`, and the last key of a page as `after`. */
   keys(prefix = '', options: VaultKeysOptions = {}): readonly string[] {
     checkOptions('vault.keys', options, keysRules)
     const { after, limit } = options
-    this.#requireKeys()
+    this.#opening.access.requireKeys()
     if (limit !== undefined && !(Number.isSafeInteger(limit) && limit >= 0))
       throw new VaultError('VAULT_INPUT', `the limit ${limit} is no whole number from 0 on`)
     if (after !== undefined && typeof after !== 'string')
       throw new VaultError('VAULT_INPUT', '"after" is a key')
     this.lacks.requireList()
-    return this.#index.list({ prefix: String(prefix), after, limit })
+    return this.#opening.index.list({ prefix: String(prefix), after, limit })
   }
 
   /** Stores a value. Resolves when it is on the disk of this agent. Others get it when they can. */
   async set(key: string, value: unknown, options?: VaultWriteOptions): Promise<void> {
     const terms = this.#termsOf('vault.set', options)
-    await this.#transactions.single((transaction) => transaction.set(key, value), terms)
+    await this.#opening.transactions.single((transaction) => transaction.set(key, value), terms)
   }
 
   async delete(key: string, options?: VaultWriteOptions): Promise<void> {
     const terms = this.#termsOf('vault.delete', options)
-    await this.#transactions.single((transaction) => transaction.delete(key), terms)
+    await this.#opening.transactions.single((transaction) => transaction.delete(key), terms)
   }
 
   /** Adds to a number. What several agents add at the same time is all counted. */
   async add(key: string, amount = 1, options?: VaultWriteOptions): Promise<void> {
     const terms = this.#termsOf('vault.add', options)
-    await this.#transactions.single((transaction) => transaction.add(key, amount), terms)
+    await this.#opening.transactions.single((transaction) => transaction.add(key, amount), terms)
   }
 
   /** Adds an update of a document that a library such as Yjs merges. */
   async append(key: string, update: Uint8Array, options?: VaultWriteOptions): Promise<void> {
     const terms = this.#termsOf('vault.append', options)
-    await this.#transactions.single((transaction) => transaction.append(key, update), terms)
+    await this.#opening.transactions.single((transaction) => transaction.append(key, update), terms)
   }
 
   /**
@@ -238,7 +162,7 @@ export class Vault implements AsyncDisposable {
     change: (transaction: VaultTransaction) => unknown,
     options?: VaultWriteOptions,
   ): Promise<number> {
-    return await this.#transactions.run(change, this.#termsOf('vault.transaction', options))
+    return await this.#opening.transactions.run(change, this.#termsOf('vault.transaction', options))
   }
 
   /** Lets `check` refuse each change of entries, right before it is stored. */
@@ -265,20 +189,20 @@ export class Vault implements AsyncDisposable {
     checkOptions('vault.sync', options, syncRules)
     const { version, copies, signal } = options
     const heads = version === undefined ? [] : decodeVersion(this.#parts.id, version)
-    if (this.#members === undefined)
+    if (this.#opening.members === undefined)
       throw new VaultError('VAULT_INPUT', 'this vault has no exchange')
-    await this.#writer.flushed()
-    return await this.#members.sync({ heads, copies, signal })
+    await this.#opening.writer.flushed()
+    return await this.#opening.members.sync({ heads, copies, signal })
   }
 
   /** Called by the exchange of this copy. */
   syncBy(members: VaultMembers): void {
-    this.#members = members
+    this.#opening.members = members
   }
 
   /** Begins the log of a new vault. */
   async found(permits: Uint8Array): Promise<void> {
-    await this.#writer.write(permits)
+    await this.#opening.writer.write(permits)
   }
 
   /**
@@ -326,20 +250,19 @@ export class Vault implements AsyncDisposable {
   ): Promise<{ readonly changes: readonly VaultChange[]; readonly after: number }> {
     checkOptions('vault.changesAfter', options, { signal: is.signal })
     const { signal } = options
-    this.#requireKeys()
+    this.#opening.access.requireKeys()
     return await this.feed.batchesAfter(after, signal)
   }
 
   /** The changes in the last `count` batches, the latest first. */
   latestChanges(count: number): readonly VaultChange[] {
-    const from = Math.max(1, this.size - count + 1)
-    return this.#describeAll(this.replica.entries.changesIn(from, this.size)).toReversed()
+    return latestChanges(this.#opening, count)
   }
 
   /** Everything that happened to an entry, as far as it was not cleaned up; the oldest first. */
   history(key: string): readonly VaultChange[] {
-    this.#requireKeys()
-    return isEntryKey(key) ? this.#describeAll(this.replica.entries.history(key)) : []
+    this.#opening.access.requireKeys()
+    return isEntryKey(key) ? historyOf(this.#opening, key) : []
   }
 
   /**
@@ -347,22 +270,8 @@ export class Vault implements AsyncDisposable {
    * this agent has it. Nothing else is shown. Check the proof with `verifyProof`.
    */
   async prove(key: string): Promise<VaultProof> {
-    const changes = this.#changesOf(key).toSorted((a, b) => b.cell.stamp - a.cell.stamp)
-    // If the entry has a value beside its updates, that is what `get` gives.
-    const newest = changes.find(({ kind }) => kind === 'set' || kind === 'add') ?? changes[0]
-    if (newest === undefined) throw new VaultError('VAULT_INPUT', `there is no entry "${key}"`)
-    const { store, signer, id, clock } = this.#parts
-    const { place, at } = newest.cell
-    const { head, signature, content } = store.batch(place) as StoredBatch
-    const { bytes: change, salt } = this.replica.entries.pieceOf(newest.cell) as Piece
-    const { size, root } = this.#tree.head()
-    const claims = { keeper: signer.publicKey, vault: id, size, atMs: clock.wallMs() }
-    const inclusion = { index: place - 1, root, path: this.#tree.prove(place, size) }
-    // The receipt says that this copy has the batches.
-    await store.settled()
-    const receipt = await signReceipt(claims, inclusion, (bytes) => signer.sign(bytes))
-    const [{ index }, sealedHash] = [splitContent(content), sealedHashOf(content)]
-    return encodeProof({ head, signature, index, sealedHash, at, change, salt, receipt })
+    const parts = { ...this.#parts, entries: this.replica.entries, tree: this.#opening.tree }
+    return await proveEntry(parts, key, this.#opening.access.changesOf(key))
   }
 
   /**
@@ -370,7 +279,7 @@ export class Vault implements AsyncDisposable {
    * for damaged batches see `Exchange.repair`.
    */
   async check(signal?: AbortSignal): Promise<ReplicaCheck> {
-    const parts = { replica: this.replica, store: this.#parts.store, tree: this.#tree }
+    const parts = { replica: this.replica, store: this.#parts.store, tree: this.#opening.tree }
     const check = await checkReplica(parts, signal)
     const lacksOnlyValues = check.damaged.every(({ valuesOf }) => valuesOf !== undefined)
     if (!check.areEntriesWhole && lacksOnlyValues) this.mergeAgain()
@@ -383,7 +292,9 @@ export class Vault implements AsyncDisposable {
    * Then no member passes them on, and each erases them when it cleans.
    */
   async clean(olderThanMs: number): Promise<VaultCleaned> {
-    return await this.#cleaning.clean(olderThanMs).finally(() => this.#members?.listChanged())
+    return await this.#opening.cleaning
+      .clean(olderThanMs)
+      .finally(() => this.#opening.members?.listChanged())
   }
 
   /**
@@ -391,28 +302,24 @@ export class Vault implements AsyncDisposable {
    * dropped; the oldest first. The first kind is listed until a writer that has it sets or deletes the entry.
    */
   conflicts(prefix = ''): readonly VaultConflict[] {
-    this.#requireKeys()
+    this.#opening.access.requireKeys()
     if (typeof prefix !== 'string') throw new VaultError('VAULT_INPUT', 'a prefix is a string')
-    return findConflicts(this.#copy)
-      .filter(({ change }) => change.key.startsWith(prefix))
-      .map(({ change, reason }) =>
-        Object.assign(describeChange(change, this.#parts.store), { reason }),
-      )
+    return conflictsBelow(this.#opening, prefix)
   }
 
   /** How many changes of each agent `conflicts` lists as revoked. */
   dropped(): ReadonlyMap<AgentId, number> {
-    return countDropped(this.#copy)
+    return countDropped(this.#opening)
   }
 
   /** The agents that can change the members. At first, that is the founder. */
   owners(): readonly AgentId[] {
-    return this.#permissions.owners()
+    return this.#opening.permissions.owners()
   }
 
   /** Whether an agent other than the founder is an owner, or was one. */
   get hasCoOwners(): boolean {
-    return this.#permissions.hasCoOwners
+    return this.#opening.permissions.hasCoOwners
   }
 
   /** The agent from which a joined copy gets its first content. */
@@ -422,38 +329,32 @@ export class Vault implements AsyncDisposable {
 
   /** What other agents may do. The founder may do everything. */
   members(): ReadonlyMap<AgentId, readonly VaultRule[]> {
-    return this.#permissions.members(this.#parts.clock.wallMs())
+    return this.#opening.permissions.members(this.#parts.clock.wallMs())
   }
 
   /** What the founder has ever permitted, and what has become of it. */
   consents(): readonly ConsentRecord[] {
     const { id: vault, founder } = this
-    const valid = new Set(this.#permissions.valid().map(({ name }) => name))
-    return consentRecords(
-      this.replica.permits().filter(({ name }) => valid.has(name)),
-      {
-        vault,
-        founder,
-        nowMs: this.#parts.clock.wallMs(),
-      },
-    )
+    const nowMs = this.#parts.clock.wallMs()
+    return consentRecords(this.replica.permits.valid(), { vault, founder, nowMs })
   }
 
   /** Whether an agent has rights, or has some that expired: it could still backdate a change. */
   hasPermit(agent: AgentId): boolean {
-    if (agent === this.founder && this.hasCoOwners && this.#permissions.isOwner(agent)) return true
-    return (this.#permissions.of(agent).at(-1)?.rules.length ?? 0) > 0
+    if (agent === this.founder && this.hasCoOwners && this.#opening.permissions.isOwner(agent))
+      return true
+    return (this.#opening.permissions.of(agent).at(-1)?.rules.length ?? 0) > 0
   }
 
   may(agent: AgentId, right: VaultRight, key?: string): boolean {
-    return this.#permissions.may(agent, right, this.#parts.clock.wallMs(), key)
+    return this.#opening.permissions.may(agent, right, this.#parts.clock.wallMs(), key)
   }
 
   /** Whether an agent without a copy may get an entry for a purpose. */
   mayAsk(agent: AgentId, question: { readonly key: string; readonly purpose: string | undefined }) {
     return (
-      this.#permissions.isOwner(agent) ||
-      this.#permissions.mayAsk(agent, question, this.#parts.clock.wallMs())
+      this.#opening.permissions.isOwner(agent) ||
+      this.#opening.permissions.mayAsk(agent, question, this.#parts.clock.wallMs())
     )
   }
 
@@ -463,12 +364,12 @@ export class Vault implements AsyncDisposable {
    * All else that the agent writes without permission is dropped by everyone who has heard of this.
    */
   async permit(agent: AgentId, rules: readonly VaultRule[]): Promise<void> {
-    await this.#sharing.permit(agent, rules)
+    await this.#opening.sharing.permit(agent, rules)
   }
 
   /** Makes a reachable reader an owner in place of this agent, which can go on reading and writing. */
   async handOver(agent: AgentId): Promise<void> {
-    await this.#sharing.handOver(agent)
+    await this.#opening.sharing.handOver(agent)
   }
 
   /**
@@ -476,17 +377,17 @@ export class Vault implements AsyncDisposable {
    * reachable members have them. Only an owner can do this. Resolves with their number.
    */
   async recover(agent: AgentId): Promise<number> {
-    const { count, hasAdopted } = await this.#sharing.recover(agent)
-    await this.#sharing.review()
+    const { count, hasAdopted } = await this.#opening.sharing.recover(agent)
+    await this.#opening.sharing.review()
     // The state that an accepted checkpoint names may be lost with its signer.
-    await this.#cleaning.renewList({ mayLack: hasAdopted })
-    this.#members?.listChanged()
+    await this.#opening.cleaning.renewList({ mayLack: hasAdopted })
+    this.#opening.members?.listChanged()
     return count
   }
 
   /** Whether a permit names this data key. */
   isNamedKey(epoch: number, key: Uint8Array, options?: { readonly mayBeVoid: boolean }): boolean {
-    return this.#permissions.namesKey(keyMark(epoch, key), options)
+    return this.#opening.permissions.namesKey(keyMark(epoch, key), options)
   }
 
   /**
@@ -495,19 +396,21 @@ export class Vault implements AsyncDisposable {
    * whether that was so.
    */
   noticeHeads(heads: readonly SeenBatch[]): boolean {
-    const isOlder = heads.some((head) => this.#writer.mayLack(head) && this.replica.lacks(head))
-    if (isOlder) this.#writer.renew()
+    const isOlder = heads.some(
+      (head) => this.#opening.writer.mayLack(head) && this.replica.lacks(head),
+    )
+    if (isOlder) this.#opening.writer.renew()
     return isOlder
   }
 
   /** Resolves when all batches so far are on the disk, and what they withdraw is written again. */
   settled(): Promise<void> {
-    return this.#writer.settled()
+    return this.#opening.writer.settled()
   }
 
   /** Call this from time to time: the clock may have been wrong, and be right again. */
   checkClock(): void {
-    this.#writer.checkClock()
+    this.#opening.writer.checkClock()
     this.review()
   }
 
@@ -524,35 +427,20 @@ export class Vault implements AsyncDisposable {
 
   /** Calls `watcher` for each batch that this copy takes. What it throws is only logged. */
   watch(watcher: (news: VaultNews) => void): Disposable {
-    this.#watchers.add(watcher)
-    return { [Symbol.dispose]: () => void this.#watchers.delete(watcher) }
+    return this.#watchers.add(watcher)
   }
 
   /** Tells watchers about a batch that the replica has taken. */
-  readonly took = (batch: Batch, taken: Taken): void => {
-    const failed = (error: unknown) => this.#parts.watcherFailed?.(error)
-    for (const watcher of this.#watchers)
-      try {
-        const result: unknown = watcher({ batch, taken })
-        if (isPromise(result)) result.catch(failed)
-      } catch (error) {
-        failed(error)
-      }
-    try {
-      this.#index.took(batch, taken)
-      this.#tree.keepUp()
-    } catch (error) {
-      // The batch is taken all the same, and both catch up when they are needed.
-      failed(error)
-    }
+  took(batch: Batch, taken: Taken): void {
+    this.#watchers.notify(batch, taken)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#transactions.close()
+    this.#opening.transactions.close()
     this.feed.close()
-    await this.#writer.close()
+    await this.#opening.writer.close()
     try {
-      this.#index.save()
+      this.#opening.index.save()
     } finally {
       await this.#parts.store.close()
     }
@@ -560,18 +448,18 @@ export class Vault implements AsyncDisposable {
 
   /** Resolves when the changes that nobody has awaited are on the disk too. */
   protected async flush(): Promise<void> {
-    await this.#writer.close()
+    await this.#opening.writer.close()
     await this.settled()
   }
 
   /** Lets an owner settle concurrent permits and checkpoints. What fails is done at the next look at the clock. */
   review(): void {
     if (this.#parts.store.isClosed === true) return
-    this.#sharing
+    this.#opening.sharing
       .review()
-      .then(() => this.#cleaning.renewList())
+      .then(() => this.#opening.cleaning.renewList())
       .then(
-        () => this.#members?.listChanged(),
+        () => this.#opening.members?.listChanged(),
         () => {},
       )
   }
@@ -584,35 +472,5 @@ export class Vault implements AsyncDisposable {
       for (const guard of this.#guards) guard()
     }
     return { check }
-  }
-
-  #changesOf(key: string): readonly PlacedChange[] {
-    this.#requireKeys()
-    if (!isEntryKey(key)) return []
-    this.lacks.requireEntry(key)
-    return this.replica.entries.wholeChangesOf(key)
-  }
-
-  #describeAll(changes: readonly PlacedChange[]): readonly VaultChange[] {
-    const counting = changes.filter((change) => this.replica.counts(change))
-    return counting.map((change) => describeChange(change, this.#parts.store))
-  }
-
-  #requireKeys(): void {
-    const { isClosed, failure } = this.#parts.store
-    if (isClosed === true)
-      throw new VaultError(
-        'VAULT_STORE',
-        failure?.message ?? 'this vault is closed, with its agent or by "forget"',
-      )
-    if (this.#parts.keys.isEmpty) throw unreadable()
-  }
-
-  #requireRight(key: string): void {
-    if (this.may(this.#parts.signer.agent, 'write', key)) return
-    const message = this.isAwaitingContent
-      ? `cannot change "${key}": this copy of the vault ${lackTexts.content}, with the permissions; ${lackMend}`
-      : `this agent may not change "${key}"; ${this.hasCoOwners ? 'an owner' : 'the founder'} of the vault can permit it`
-    throw new VaultError('VAULT_FORBIDDEN', message)
   }
 }

@@ -252,7 +252,7 @@ export class History {
     const accepted = members.filter((one) =>
       membersOf(one).every((other) => membersOf(other).includes(one)),
     )
-    const permits = ({ vault }: Member) => vault.replica.permits().length
+    const permits = ({ vault }: Member) => vault.replica.permits.all().length
     const candidates = accepted.length > 0 ? accepted : members
     return membersOf(candidates.reduce((best, one) => (permits(one) > permits(best) ? one : best)))
   }

@@ -159,7 +159,7 @@ export function isNamedAt({ vault }: Member, { batch, index }: Version): boolean
 export function isDroppedAt({ vault, store }: Member, { batch, index }: Version): boolean {
   const { replica } = vault
   const [stored] = store.find(replica.logs.find(batch.head)?.number ?? 0, batch.head.seq)
-  return stored !== undefined && replica.droppedIn(stored, batch.head)?.(index) === true
+  return stored !== undefined && replica.verdicts.droppedIn(stored, batch.head)?.(index) === true
 }
 
 export function describe({ by, kind, key, value }: Version): string {

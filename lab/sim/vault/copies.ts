@@ -189,7 +189,7 @@ export class Copies {
     const { replica } = copy.vault
     const counting = replica.entries
       .changesIn(1, copy.store.size)
-      .filter((one) => one.kind === 'set' && replica.counts(one))
+      .filter((one) => one.kind === 'set' && replica.verdicts.counts(one))
       .filter(({ cell }) => isLeftOut?.(copy, cell.place) !== true)
     return counting.map((one) => entryValue([one]))
   }

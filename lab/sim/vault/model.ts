@@ -15,7 +15,9 @@ export function expectedEntries(
   const { replica, size } = vault
   const order = ({ cell }: Change) =>
     `${String(cell.stamp).padStart(16, '0')} ${hexEncode(idOf(cell.place))}`
-  const changes = replica.entries.changesIn(1, size).filter((change) => replica.counts(change))
+  const changes = replica.entries
+    .changesIn(1, size)
+    .filter((change) => replica.verdicts.counts(change))
   const sorted = [...changes].sort((a, b) => (order(a) < order(b) ? -1 : 1))
   const values = new Map<string, unknown>()
   const sums = new Map<string, Map<number, number>>()

@@ -3,7 +3,8 @@
 import { withDeadline } from '@myelin/base'
 import { type FeatureHost, quoted, type StateCopy } from '@myelin/feature'
 import { VaultError } from '../errors.ts'
-import type { Vault, VaultSyncOptions } from '../vault.ts'
+import type { VaultSyncOptions } from '../options.ts'
+import type { Vault } from '../vault.ts'
 import type { ListedVault, Vaults } from './agent-vaults.ts'
 
 type Host = Pick<FeatureHost, 'clock' | 'fabric'>

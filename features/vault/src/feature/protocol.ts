@@ -22,7 +22,7 @@ import {
   shortText,
 } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import type { VaultConflict } from '../vault.ts'
+import type { VaultConflict } from '../changes.ts'
 import { key, type lacking, named, vaultDoorMethods } from './door-protocol.ts'
 import { importedChangesMax } from './limits.ts'
 

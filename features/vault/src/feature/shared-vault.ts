@@ -1,7 +1,8 @@
 // The vault that an agent hands out. All its callers get the same one, and the agent keeps it equal
 // with other copies, so a caller that is done with it must not close it.
 
-import { Vault, type VaultParts } from '../vault.ts'
+import type { VaultParts } from '../opening.ts'
+import { Vault } from '../vault.ts'
 
 export class SharedVault extends Vault {
   /** The vault stays open until the agent closes or forgets it. */

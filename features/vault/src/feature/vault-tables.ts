@@ -61,7 +61,7 @@ function* latestOf({ replica, size }: Vault): Generator<PlacedChange> {
     for (let at = (replica.entries.countIn(place) ?? 0) - 1; at >= 0 && left > 0; at -= 1) {
       left -= 1
       const change = replica.entries.changeAt(place, at)
-      if (change !== undefined && replica.counts(change)) yield change
+      if (change !== undefined && replica.verdicts.counts(change)) yield change
     }
 }
 

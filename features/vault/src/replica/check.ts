@@ -10,6 +10,7 @@ import type { BatchTree } from '../receipts/batch-tree.ts'
 import { cellsByName, currentCells, isEndedBy } from './current-cells.ts'
 import { isCurrent, slotOf } from './entries.ts'
 import type { Replica } from './replica.ts'
+import { stampOf } from './stored-batches.ts'
 
 export interface ReplicaCheck {
   readonly batches: number
@@ -95,10 +96,10 @@ function countCells(
     return 'valueless'
   let count = 0
   for (const [at, mark] of marked.value.marks.entries()) {
-    if (!replica.isMerged(batch, at)) continue
+    if (!replica.verdicts.isMerged(batch, at)) continue
     const slot = slotOf(mark, log, place, at)
     const cells = store.cells(mark.name)
-    const stamp = replica.stampOf(batch)
+    const stamp = stampOf(batch)
     // A newer value has ended it.
     const own = { name: mark.name, slot, stamp, place: batch.place, at }
     if (cells.some((one) => one.slot === 0 && isEndedBy(store, own, one))) continue

@@ -5,18 +5,19 @@ import { ByteReader, ByteWriter } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { type BatchHead, readSeen, type SeenBatch, writeSeen } from '../batches/batch.ts'
 import type { LogNumber, StoredBatch, VaultStore } from '../ports.ts'
+import type { Comparison } from './comparison.ts'
 import { isCurrent } from './entries.ts'
 import type { Gaps, ListSender } from './gaps.ts'
 import type { Logs } from './logs.ts'
+import type { Recomputation } from './recomputation.ts'
 import { storedBatches } from './stored-batches.ts'
 
 export interface CheckpointsParts {
   readonly store: VaultStore
   readonly logs: Logs
   readonly gaps: Gaps
-  lacks(head: SeenBatch): boolean
-  /** Makes the entries follow from what counts, within a change of the store. */
-  mergeAgain(): void
+  readonly comparison: Pick<Comparison, 'lacks'>
+  readonly recomputation: Pick<Recomputation, 'request'>
 }
 
 const pendingRecord = 'checkpoint-pending'
@@ -83,13 +84,13 @@ export class Checkpoints {
 
   /** Call this after new batches. */
   review(): void {
-    const { store, mergeAgain } = this.#parts
+    const { store, recomputation } = this.#parts
     if (this.#awaited === undefined || this.#awaited.some((head) => this.#awaits(head))) return
     this.#awaited = undefined
     this.#unsettled.clear()
     store.write(() => {
       store.removeRecord(pendingRecord)
-      mergeAgain()
+      recomputation.request()
     })
   }
 
@@ -98,19 +99,20 @@ export class Checkpoints {
    * still shows of batches that are gone was never known to the founder, and no copy takes it any more.
    */
   settle(heads: readonly SeenBatch[]): void {
-    const { store, gaps, lacks, mergeAgain } = this.#parts
-    if (this.#unsettled.size === 0 || this.isPending || heads.some(lacks)) return
+    const { store, gaps, comparison, recomputation } = this.#parts
+    if (this.#unsettled.size === 0 || this.isPending) return
+    if (heads.some((head) => comparison.lacks(head))) return
     const positions = [...this.#unsettled].flatMap((log) => store.placesAfter(log, 0, store.size))
     this.#unsettled.clear()
     const isShown = ([batch, head]: readonly [StoredBatch, BatchHead]) =>
       gaps.isGone(head) && isCurrent(store, batch)
-    if (storedBatches(store, positions).some(isShown)) store.write(mergeAgain)
+    if (storedBatches(store, positions).some(isShown)) store.write(() => recomputation.request())
   }
 
   /** A batch that was dated in the future and withdrawn may never come. */
   #awaits(head: SeenBatch): boolean {
-    const { logs, lacks } = this.#parts
+    const { logs, comparison } = this.#parts
     const log = logs.find(head)
-    return lacks(head) && !(log !== undefined && logs.isWithdrawn(log.number, head.id))
+    return comparison.lacks(head) && !(log !== undefined && logs.isWithdrawn(log.number, head.id))
   }
 }

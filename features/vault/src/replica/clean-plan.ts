@@ -73,7 +73,7 @@ class Planning {
     this.#before = beforeStamp
     this.#causality = new Causality(copy.replica.gaps)
     this.#past = new PastEntries(copy.store, (cell) => this.#release(cell))
-    for (const { agent, stamp } of copy.replica.permits()) this.#permitted.set(agent, stamp)
+    for (const { agent, stamp } of copy.replica.permits.all()) this.#permitted.set(agent, stamp)
   }
 
   async run(): Promise<CleanPlan> {
@@ -116,7 +116,7 @@ class Planning {
       if (known === undefined) this.#plan.set(position, one)
       return one
     }
-    const isDropped = marks.length > 0 ? replica.droppedIn(batch, head) : undefined
+    const isDropped = marks.length > 0 ? replica.verdicts.droppedIn(batch, head) : undefined
     for (const [at, mark] of marks.entries()) {
       const cell = {
         name: mark.name,
@@ -138,7 +138,7 @@ class Planning {
       if (isDropped?.(at) && this.#mayCountLater(head)) continue
       unneeded()
       // What has replaced it is too new, but something else may have replaced it before.
-      if (isRecent && replica.isMerged(batch, at)) this.#past.add(cell)
+      if (isRecent && replica.verdicts.isMerged(batch, at)) this.#past.add(cell)
       else this.#release(cell)
     }
   }

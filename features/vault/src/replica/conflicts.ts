@@ -38,14 +38,15 @@ export function findConflicts(copy: Copy): readonly Conflict[] {
   const losers = new Map<string, Map<number, Loser>>()
   for (const [batch, head] of storedBatches(store, positions)) {
     const { log, place: position } = batch
-    const isDropped = replica.droppedIn(batch, head)
+    const isDropped = replica.verdicts.droppedIn(batch, head)
     for (const [at, mark] of changesOf(batch).entries()) {
       const slot = slotOf(mark, log, position, at)
       const cell = { name: mark.name, slot, stamp: head.stamp, place: position, at }
       if (isDropped?.(at)) dropped.push(cell)
       const value = slot > 0 ? undefined : store.cell({ name: mark.name, slot: 0 })
       if (value === undefined || value.place === position) continue
-      if ((slot < 0 && !isEndedBy(store, cell, value)) || !replica.isMerged(batch, at)) continue
+      if ((slot < 0 && !isEndedBy(store, cell, value)) || !replica.verdicts.isMerged(batch, at))
+        continue
       const winner = headAt(store, value.place)
       if (winner === undefined || had(winner, head)) continue
       const ofEntry = losers.get(hexEncode(mark.name)) ?? new Map<number, Loser>()
@@ -89,7 +90,7 @@ export function countDropped({ replica, store, permissions }: Copy): ReadonlyMap
       }
     }
     for (const [batch, head] of storedBatches(store, [...positions])) {
-      const isDropped = replica.droppedIn(batch, head)
+      const isDropped = replica.verdicts.droppedIn(batch, head)
       const isHere = (at: number) => replica.entries.changeAt(batch.place, at) !== undefined
       const count = isDropped
         ? changesOf(batch).filter((_, at) => isDropped(at) && isHere(at)).length

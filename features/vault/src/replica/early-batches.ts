@@ -19,6 +19,7 @@ import type { LogNumber, StoredBatch, StoredLog, VaultStore } from '../ports.ts'
 import { isEndedBy } from './current-cells.ts'
 import { numbersDown, type StampTest } from './logs.ts'
 import type { Replica } from './replica.ts'
+import { stampOf } from './stored-batches.ts'
 
 const recordName = 'unwritten'
 
@@ -56,7 +57,7 @@ export function withdrawals(
   const early = new Map<number, StoredBatch>()
   for (const end of replica.logs.endsOf(log.number))
     for (const batch of backwards(store, log.number, end)) {
-      if (!isAhead(replica.stampOf(batch))) break
+      if (!isAhead(stampOf(batch))) break
       early.set(batch.place, batch)
     }
   const batches = [...early.values()]

@@ -10,14 +10,14 @@ import { Correction, type CorrectionParts } from './correction.ts'
 import { effectsOf } from './effects.ts'
 import { slotOf } from './entries.ts'
 import { storedBatches } from './stored-batches.ts'
+import type { Verdicts } from './verdicts.ts'
 
 export interface MergerParts extends CorrectionParts {
   readonly keys: DataKeys
+  readonly verdicts: Pick<Verdicts, 'of'>
   /** The greatest stamp in the store. */
   readonly newestStamp: number
   lacksKeyOf(position: number, epoch: number): boolean
-  /** What is withdrawn or gone counts as refused. */
-  verdictOf(batch: StoredBatch): Verdict
 }
 
 export interface AppendedBatch extends Pick<StoredBatch, 'log' | 'place' | 'content'> {
@@ -146,8 +146,8 @@ export class Merger {
   }
 
   *#batches(): Generator<readonly [Placed, Verdict]> {
-    const { store, verdictOf } = this.#parts
-    for (const [batch, head] of storedBatches(store)) yield [{ ...batch, head }, verdictOf(batch)]
+    const { store, verdicts } = this.#parts
+    for (const [batch, head] of storedBatches(store)) yield [{ ...batch, head }, verdicts.of(batch)]
   }
 
   #merge(

@@ -27,10 +27,11 @@ export function readableHeads(
     if (log === undefined) return ofLog
     let cuts = ofLog
     for (const [batch, head] of batchesAfter(store, log.number, 0)) {
-      const isDropped = changesOf(batch).length > 0 && replica.droppedIn(batch, head) !== undefined
+      const isDropped =
+        changesOf(batch).length > 0 && replica.verdicts.droppedIn(batch, head) !== undefined
       const opens = (): boolean => entries.opens(batch.place)
       if (!isDropped || !neededKey.lacksKeyOf(head.epoch, opens)) continue
-      const kept = cuts.filter((cut) => !replica.leadsTo(batch, cut))
+      const kept = cuts.filter((cut) => !replica.verdicts.leadsTo(batch, cut))
       const before = kept.length < cuts.length ? predecessorOf(head) : undefined
       cuts = before === undefined ? kept : [...kept, before]
     }

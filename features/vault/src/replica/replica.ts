@@ -3,49 +3,29 @@
 // its store.
 
 import { equalBytes, err, ok, type Random, type Result } from '@myelin/base'
-import type { AgentId } from '@myelin/identity'
-import {
-  type Batch,
-  type BatchHead,
-  type BatchPlace,
-  decodeHead,
-  type SeenBatch,
-} from '../batches/batch.ts'
-import { decodeWithdrawal, isCleaned, isWithdrawal, lacksValues } from '../batches/content.ts'
+import type { Batch, BatchPlace, SeenBatch } from '../batches/batch.ts'
+import { isCleaned, lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
-import { dataKeysMax, mergesAtOnceMax, permitsMax } from '../limits.ts'
-import type {
-  Cell,
-  DamagedBatch,
-  LogEnd,
-  LogNumber,
-  StoredBatch,
-  StoredLog,
-  VaultStore,
-} from '../ports.ts'
-import type { DatedPermit } from '../rights/consents.ts'
-import { cutsAfter, type Permissions, type Verdict } from '../rights/permissions.ts'
-import {
-  type Cut,
-  decodePermits,
-  type Permit,
-  type SignedPermit,
-  signedPermit,
-} from '../rights/permits.ts'
+import { dataKeysMax, permitsMax } from '../limits.ts'
+import type { Cell, DamagedBatch, LogEnd, StoredBatch, VaultStore } from '../ports.ts'
+import type { Permissions, Verdict } from '../rights/permissions.ts'
+import { type Permit, signedPermit } from '../rights/permits.ts'
 import type { HybridClock } from '../stamp.ts'
 import { readContent } from './batch-content.ts'
 import { Branches } from './branches.ts'
 import { Checkpoints } from './checkpoints.ts'
 import { Comparison, type LackedOptions } from './comparison.ts'
 import type { Correction } from './correction.ts'
-import { Entries, type PlacedChange } from './entries.ts'
+import { Entries } from './entries.ts'
 import { Gaps, type ListSender } from './gaps.ts'
 import { Journal } from './journal.ts'
-import { Logs, noBatch, predecessorOf, shortened } from './logs.ts'
+import { Logs, noBatch, predecessorOf } from './logs.ts'
 import { Merger } from './merger.ts'
 import { NeededKey } from './needed-key.ts'
-import { storedBatches } from './stored-batches.ts'
+import { Recomputation } from './recomputation.ts'
+import { StoredPermits } from './stored-permits.ts'
 import { Valueless } from './valueless.ts'
+import { Verdicts } from './verdicts.ts'
 
 /** Why a batch was not taken. The first four are no faults of the writer. */
 export type TakeFault =
@@ -88,16 +68,15 @@ export class Replica {
   readonly checkpoints: Checkpoints
   readonly neededKey: NeededKey
   readonly journal: Journal
+  readonly verdicts: Verdicts
+  readonly permits: StoredPermits
   readonly #branches: Branches
   readonly #merger: Merger
   readonly #valueless: Valueless
-  /** How often the batches that count have changed since the opening. */
-  corrections = 0
+  readonly #recomputation: Recomputation
   readonly #comparison: Comparison
   /** Whether a damaged batch was replaced since the entries were last computed. */
   #isDamaged = false
-  /** How often the entries had to be computed anew within `together`. */
-  #merges: number | undefined
 
   constructor(parts: ReplicaParts) {
     this.#parts = parts
@@ -109,29 +88,38 @@ export class Replica {
       missed: (place) => this.#valueless.add(place),
     })
     this.journal = new Journal(parts)
+    const history = { ...parts, logs: this.logs, gaps: this.gaps, branches: this.#branches }
+    const verdicts = new Verdicts({ ...history, entries: this.entries })
+    this.verdicts = verdicts
+    this.permits = new StoredPermits(history)
     this.#merger = new Merger({
       ...parts,
+      verdicts,
       entries: this.entries,
       journal: this.journal,
       lacksKeyOf: (position, epoch) => this.#lacksKeyOf(position, epoch),
       newestStamp: this.logs.newestStamp(() => false),
-      verdictOf: (batch) => this.#verdictOf(batch),
     })
     this.neededKey = new NeededKey(parts)
-    this.#valueless = new Valueless({
-      ...parts,
-      counters: this.entries.counters,
-      verdictOf: (batch) => this.#verdictOf(batch),
+    this.#valueless = new Valueless({ ...parts, verdicts, counters: this.entries.counters })
+    this.#recomputation = new Recomputation({
+      ...history,
+      verdicts,
+      merger: this.#merger,
+      valueless: this.#valueless,
     })
-    this.#comparison = new Comparison({ ...parts, logs: this.logs, gaps: this.gaps })
+    this.#comparison = new Comparison(history)
     this.checkpoints = new Checkpoints({
-      store: parts.store,
-      logs: this.logs,
-      gaps: this.gaps,
-      lacks: (head) => this.lacks(head),
-      mergeAgain: () => this.#mergeSoon(),
+      ...history,
+      comparison: this.#comparison,
+      recomputation: this.#recomputation,
     })
     this.#restore()
+  }
+
+  /** How often the batches that count have changed since the opening. */
+  get corrections(): number {
+    return this.#recomputation.count
   }
 
   /**
@@ -142,7 +130,7 @@ export class Replica {
     const trimmed = this.gaps.trim(given.head, given)
     const batch = trimmed === given.content ? given : { ...given, content: trimmed }
     const taken = this.#take(batch, isInOrder)
-    if (taken.ok && this.#merges === undefined) this.checkpoints.review()
+    if (taken.ok && !this.#recomputation.isGathering) this.checkpoints.review()
     return taken
   }
 
@@ -153,7 +141,7 @@ export class Replica {
     if (fault !== undefined) return err(fault)
     const content = readContent(batch.content)
     if (!content.ok) return content
-    const verdict = this.#judge(batch)
+    const verdict = this.verdicts.authorize(batch)
     if (verdict.kind === 'unknown') return err('batch_missing')
     // What a former member has written stays, because the founder can admit it later.
     if (verdict.kind === 'refused' && !permissions.hasNamed(writer)) return err('batch_forbidden')
@@ -174,18 +162,20 @@ export class Replica {
     const marked = content.value.kind === 'changes' ? content.value.marked : undefined
     const counting: Verdict = this.logs.isWithdrawn(log, batch.id)
       ? { kind: 'refused' }
-      : this.#withErasures(verdict, batch)
+      : this.verdicts.withErasures(verdict, batch)
     const cells = this.#merger.take({ ...batch, log, place, marked }, counting)
-    if (verdict.kind === 'accepted' && this.#showsBranch(batch.head, log)) {
+    if (verdict.kind === 'accepted' && this.verdicts.showsBranch(batch.head, log)) {
       this.#branches.forget()
-      this.#mergeSoon()
+      this.#recomputation.request()
     }
     if (content.value.kind === 'permits') {
       const { permits } = content.value
-      this.#permit(permits.map((permit) => signedPermit(permit, writer)))
+      const changesVerdicts = this.permits.add(permits.map((one) => signedPermit(one, writer)))
+      if (changesVerdicts) this.#recomputation.request()
       return ok({ place, cells: [], permits, isFork, isUnpermitted: false })
     }
-    if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted') this.#mergeSoon()
+    if (content.value.kind === 'withdrawal' && verdict.kind === 'accepted')
+      this.#recomputation.request()
     this.#noteContent(place, batch.content)
     this.#valueless.addKeptBy(cells)
     const { epoch } = batch.head
@@ -206,21 +196,11 @@ export class Replica {
    * so after the first few, the entries are computed anew only once, at the end.
    */
   together(taking: () => void): void {
-    this.#merges = 0
     try {
-      taking()
+      this.#recomputation.gather(taking)
     } finally {
-      const isDue = this.#merges > mergesAtOnceMax
-      this.#merges = undefined
-      if (isDue) this.#parts.store.write(() => this.#mergeAgain())
       this.checkpoints.review()
     }
-  }
-
-  /** Whether a present or former member has written a batch without the right to write. */
-  isOverstepping(head: BatchHead, id: Uint8Array): boolean {
-    const isNamed = this.#parts.permissions.hasNamed(this.logs.agentOf(head.writer))
-    return isNamed && this.#judge({ head, id }).kind === 'refused'
   }
 
   #lacksKeyOf(position: number, epoch: number): boolean {
@@ -229,35 +209,6 @@ export class Replica {
 
   #noteContent(place: number, content: Uint8Array): void {
     if (lacksValues(content)) this.#valueless.add(place)
-  }
-
-  #withErasures(verdict: Verdict, { head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
-    const isErased = verdict.kind === 'accepted' ? this.gaps.erasedIn(head, id) : undefined
-    return isErased === undefined || verdict.kind !== 'accepted'
-      ? verdict
-      : { ...verdict, isErased }
-  }
-
-  #judge({ head, id }: Pick<Batch, 'head' | 'id'>): Verdict {
-    const { seq } = head
-    return this.#parts.permissions.judge(this.logs.agentOf(head.writer), head, (cut) => {
-      // The first batch of a log has no number for it yet.
-      const log = this.logs.find(head)?.number
-      if (log !== undefined) return this.#branches.leadsTo(log, { seq, id }, cut)
-      return seq < cut.seq || equalBytes(shortened(id), shortened(cut.id))
-    })
-  }
-
-  /** Whether a batch is the one that a cut names, or comes before it on its branch. */
-  leadsTo(batch: StoredBatch, cut: Cut): boolean {
-    return batch.seq <= cut.seq && this.#branches.leadsTo(batch.log, batch, cut)
-  }
-
-  /** Whether a new batch may show that another branch of its log is not the one that a permit names. */
-  #showsBranch(head: BatchHead, log: LogNumber): boolean {
-    if (this.logs.endsOf(log).length === 1) return false
-    const permits = this.#parts.permissions.of(this.logs.agentOf(head.writer))
-    return permits.some((permit) => cutsAfter(permit, head).length > 0)
   }
 
   lackedBy(heads: readonly SeenBatch[], options: LackedOptions): readonly StoredBatch[] {
@@ -303,29 +254,6 @@ export class Replica {
     return first === 1 || this.logs.known({ ...place, seq: first - 1, id: after }) !== undefined
   }
 
-  /** Whether the writer of a change had permission for it, and it is neither withdrawn nor gone. */
-  counts({ key, cell }: PlacedChange): boolean {
-    const verdict = this.#verdictOf(this.#parts.store.batch(cell.place) as StoredBatch)
-    return (
-      verdict.kind === 'accepted' && verdict.mayChange(key) && verdict.isErased?.(cell.at) !== true
-    )
-  }
-
-  /** Whether a change of a batch is merged into the entries. */
-  isMerged(batch: StoredBatch, at: number): boolean {
-    return this.entries.isMerged({ place: batch.place, at }, this.#verdictOf(batch))
-  }
-
-  /** Tells the changes of a batch that do not count for want of a permission. Undefined if there can be none. */
-  droppedIn(batch: StoredBatch, head: BatchHead): ((at: number) => boolean) | undefined {
-    const { place, log, id } = batch
-    const verdict = this.#judge({ head, id })
-    if (verdict.kind === 'accepted' && verdict.isWhole) return undefined
-    if (this.logs.isWithdrawn(log, id) || this.gaps.isGone(head)) return undefined
-    const isErased = this.gaps.erasedIn(head, id)
-    return (at) => isErased?.(at) !== true && !this.entries.isMerged({ place, at }, verdict)
-  }
-
   /** Whether another copy of a batch has the values that are missing at this place. */
   isCompletedBy(place: number, { content }: Batch): boolean {
     const stored = this.#parts.store.batch(place)
@@ -345,20 +273,6 @@ export class Replica {
   /** A cheap test: false if `valueless` would find none. */
   get mayBeValueless(): boolean {
     return !this.#valueless.isEmpty
-  }
-
-  /** What is withdrawn or gone counts as refused. */
-  #verdictOf({ head: bytes, log, id }: StoredBatch): Verdict {
-    const head = decodeHead(bytes)
-    if (!head.ok || this.logs.isWithdrawn(log, id) || this.gaps.isGone(head.value))
-      return { kind: 'refused' }
-    const batch = { head: head.value, id }
-    return this.#withErasures(this.#judge(batch), batch)
-  }
-
-  stampOf({ head }: StoredBatch): number {
-    const decoded = decodeHead(head)
-    return decoded.ok ? decoded.value.stamp : 0
   }
 
   /** Puts a batch from another copy into the place of a damaged one. */
@@ -394,17 +308,14 @@ export class Replica {
     this.#isDamaged = false
     this.entries.forget()
     this.#restore()
-    this.#parts.store.write(() => {
-      this.#withdrawAgain()
-      this.#merger.correct((correction) => this.#merger.mergeAnew(correction))
-    })
+    this.#parts.store.write(() => this.#recomputation.rebuild())
   }
 
   /** Call this after `repair`. */
   repaired(): void {
     const { store, permissions } = this.#parts
     if (this.#isDamaged) this.mergeAgain()
-    else if (permissions.dependOnKeys) store.write(() => this.#mergeAgain())
+    else if (permissions.dependOnKeys) store.write(() => this.#recomputation.run())
   }
 
   /** Call this after data keys were added. Some permissions depend on the names of entries. */
@@ -443,83 +354,10 @@ export class Replica {
     return clock.isAhead(head.stamp) ? 'batch_early' : undefined
   }
 
-  #permit(permits: readonly SignedPermit[]): void {
-    const { permissions } = this.#parts
-    const isAffected = permits.some(
-      ({ agent, cuts, recovers, spares }) =>
-        recovers || spares !== undefined || this.#hasAfter(agent, cuts),
-    )
-    const before = new Set(permissions.hasCoOwners ? permissions.valid() : [])
-    for (const permit of permits) permissions.add(permit)
-    // The removal of an owner can void other permits, and make void ones count again.
-    const after = before.size === 0 ? [] : permissions.valid()
-    const earlier = after.filter((permit) => !permits.includes(permit))
-    const hasChanged = earlier.length !== before.size || earlier.some((one) => !before.has(one))
-    if (isAffected || hasChanged) this.#mergeSoon()
-  }
-
-  #mergeSoon(): void {
-    if (this.#merges !== undefined) this.#merges += 1
-    if ((this.#merges ?? 0) <= mergesAtOnceMax) this.#mergeAgain()
-  }
-
-  /** Whether this replica has batches of an agent that are not before the cuts. */
-  #hasAfter(agent: AgentId, cuts: Permit['cuts']): boolean {
-    return this.logs.all().some(({ number, writer, instance }) => {
-      if (this.logs.agentOf(writer) !== agent) return false
-      const own = cuts.filter((one) => equalBytes(one.instance, instance))
-      const isCut = (end: LogEnd) => own.some((cut) => this.#branches.leadsTo(number, end, cut))
-      return !this.logs.endsOf(number).every(isCut)
-    })
-  }
-
-  /** Which batches count has changed, so all entries are computed anew. */
-  #mergeAgain(): void {
-    this.corrections += 1
-    this.#withdrawAgain()
-    this.#merger.correct((correction) => this.#merger.mergeAgain(correction))
-    this.#valueless.addCleaned()
-  }
-
-  /** A withdrawal needs the right to write, or an agent could erase its work after its revocation. */
-  #withdrawAgain(): void {
-    const { store } = this.#parts
-    this.logs.clearWithdrawn()
-    for (const [batch, head] of storedBatches(store)) {
-      const withdrawal = isWithdrawal(batch.content) ? decodeWithdrawal(batch.content) : undefined
-      if (!withdrawal?.ok || this.isOverstepping(head, batch.id)) continue
-      const { instance, batches } = withdrawal.value
-      const ids = batches.map(({ id }) => id)
-      this.logs.withdraw({ writer: head.writer, instance }, ids)
-    }
-    this.logs.keepWithdrawn()
-  }
-
-  /** The batches with permits, in the order of their arrival. */
-  permitBatches(): readonly StoredBatch[] {
-    const { store } = this.#parts
-    const places = this.logs.all().flatMap(({ number }) => store.permitPlaces(number))
-    return places.sort((a, b) => a - b).map((place) => store.batch(place) as StoredBatch)
-  }
-
-  /** All permits, also void ones. */
-  permits(): readonly (DatedPermit & SignedPermit)[] {
-    return this.permitBatches().flatMap((batch) => this.permitsIn(batch))
-  }
-
-  permitsIn(batch: StoredBatch): readonly (DatedPermit & SignedPermit)[] {
-    const [permits, stamp] = [decodePermits(batch.content), this.stampOf(batch)]
-    const log = this.logs.byNumber(batch.log) as StoredLog | undefined
-    if (!permits.ok || log === undefined) return []
-    const by = this.logs.agentOf(log.writer)
-    return permits.value.map((permit) => ({ ...signedPermit(permit, by), stamp }))
-  }
-
   #restore(): void {
-    const { permissions, clock } = this.#parts
+    const { clock } = this.#parts
     for (const { number } of this.logs.all())
       for (const { stamp } of this.logs.endsOf(number)) clock.observe(stamp)
-    for (const permit of this.permits())
-      if (permissions.mayHaveOwned(permit.by)) permissions.add(permit)
+    this.permits.restore()
   }
 }

@@ -18,12 +18,12 @@ export function sparingGrants(copy: Copy): readonly Pick<Permit, 'agent' | 'rule
   const grants = (heads: readonly SeenBatch[]) => {
     const hadBatch = ({ log, seq }: StoredBatch) =>
       heads.some((head) => head.seq >= seq && keyOf(head) === logs.keyOf(log))
-    const batches = dropped.size === 0 ? [] : replica.permitBatches()
+    const batches = dropped.size === 0 ? [] : replica.permits.batches()
     // A permit that was withdrawn and written again is in two batches.
     const had = new Set(
       batches
         .filter(hadBatch)
-        .flatMap((one) => replica.permitsIn(one))
+        .flatMap((one) => replica.permits.in(one))
         .map(({ name }) => name),
     )
     return [...dropped.keys()].flatMap((agent) => {

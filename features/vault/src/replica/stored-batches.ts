@@ -23,6 +23,12 @@ export function* storedBatches(
   }
 }
 
+/** Zero if the head is damaged. */
+export function stampOf({ head }: StoredBatch): number {
+  const decoded = decodeHead(head)
+  return decoded.ok ? decoded.value.stamp : 0
+}
+
 /** Calls `each` within changes of the store, one for each tile, and `endStep` at the end of them. */
 export async function forEachBatch(
   store: VaultStore,

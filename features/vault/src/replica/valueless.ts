@@ -5,18 +5,18 @@ import { ByteReader, ByteWriter } from '@myelin/base'
 import { lacksValues } from '../batches/content.ts'
 import type { DataKeys } from '../batches/data-keys.ts'
 import type { Cell, StoredBatch, VaultStore } from '../ports.ts'
-import type { Verdict } from '../rights/permissions.ts'
 import type { Counters } from './counters.ts'
 import { currentCells, headAt, isEndedBy } from './current-cells.ts'
 import { slotOf } from './entries.ts'
 import { openBatch } from './open-batches.ts'
 import { storedBatches } from './stored-batches.ts'
+import type { Verdicts } from './verdicts.ts'
 
 export interface ValuelessParts {
   readonly store: VaultStore
   readonly keys: DataKeys
   readonly counters: Pick<Counters, 'lacks'>
-  verdictOf(batch: StoredBatch): Verdict
+  readonly verdicts: Pick<Verdicts, 'of'>
 }
 
 const recordName = 'valueless'
@@ -75,9 +75,9 @@ export class Valueless {
 
   /** Whether a batch has all values that are needed, if it has this content. */
   isEnough(batch: StoredBatch): boolean {
-    const { store, keys, counters, verdictOf } = this.#parts
+    const { store, keys, counters, verdicts } = this.#parts
     const { content, log } = batch
-    const verdict = lacksValues(content) ? verdictOf(batch) : undefined
+    const verdict = lacksValues(content) ? verdicts.of(batch) : undefined
     if (verdict?.kind !== 'accepted') return true
     const { marks, stamp, has, plain } = openBatch(batch, keys)
     // A member has changed what is left of it.

@@ -131,7 +131,7 @@ export class Intake {
     const { replica } = vault
     const writer = replica.logs.agentOf(head.writer)
     if (from !== writer && this.#isMember(from)) return false
-    if (replica.isOverstepping(head, id) && !vault.may(writer, 'write')) {
+    if (replica.verdicts.isOverstepping(head, id) && !vault.may(writer, 'write')) {
       this.suspects.note(writer, 'batch_unpermitted')
       return true
     }

@@ -59,7 +59,7 @@ export class JournalReader {
   guessedEffectsAt(place: number): readonly Effect[] {
     const replica = this.#replica
     return replica.entries.changesIn(place, place).flatMap((change) => {
-      if (!replica.counts(change)) return []
+      if (!replica.verdicts.counts(change)) return []
       const { cell } = change
       const known = this.#store.cells(cell.name, { hasUpdates: false })
       const current = currentCells(this.#store, isUpdate(cell) ? [...known, cell] : known)

@@ -3,19 +3,14 @@
 import type { AsyncReads } from '@myelin/feature/attached'
 import { refuseMembers, requireAwaited } from '@myelin/feature/attached'
 import type { AgentId } from '@myelin/identity'
-import type { VaultChange } from '../../changes.ts'
+import type { VaultChange, VaultConflict } from '../../changes.ts'
 import { readableValue } from '../../entry-value.ts'
 import { checkOptions, VaultError } from '../../errors.ts'
+import type { VaultKeysOptions, VaultSyncOptions, VaultWriteOptions } from '../../options.ts'
 import { changesRules, keysRules, syncRules, writeRules } from '../../options.ts'
 import type { VaultSynced } from '../../ports.ts'
 import { requireAgentId, requireGrant, type VaultRule } from '../../rights/permits.ts'
-import type {
-  VaultConflict,
-  VaultKeysOptions,
-  VaultStatus,
-  VaultSyncOptions,
-  VaultWriteOptions,
-} from '../../vault.ts'
+import type { VaultStatus } from '../../vault.ts'
 import type { VaultChangesOptions } from '../../watch/change-feed.ts'
 import type { WatchedVaultChange } from '../../watch/change-pages.ts'
 import { decodeExact } from '../exact-values.ts'

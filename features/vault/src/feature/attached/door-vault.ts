@@ -1,8 +1,9 @@
 // The types of vaults in an attached program, and in a program that takes either kind of agent.
 
 import type { Read } from '@myelin/feature/attached'
+import type { VaultKeysOptions, VaultWriteOptions } from '../../options.ts'
 import type { VaultTransaction } from '../../transaction.ts'
-import type { Vault, VaultKeysOptions, VaultWriteOptions } from '../../vault.ts'
+import type { Vault } from '../../vault.ts'
 import type { JoinVaultOptions, ListedVault, Vaults } from '../agent-vaults.ts'
 
 type Identity = 'id' | 'founder'
