@@ -13,8 +13,19 @@ import { isError } from './realm.ts'
  */
 export type ErrorKind = 'recoverable' | 'protocol' | 'usage' | 'fatal'
 
+/** Values that belong to the `reason` of an error. They never hold a secret. */
+export type ErrorData = Readonly<Record<string, string | number | boolean>>
+
+/** What a program reads instead of the message, if the code says too little. */
+export interface ErrorReason {
+  /** Tells the cases of one code apart, in snake_case. It stays the same between versions. */
+  readonly reason?: string | undefined
+  /** Values that belong to the reason. */
+  readonly data?: ErrorData | undefined
+}
+
 /** Optional details of an error. */
-export interface ErrorDetails {
+export interface ErrorDetails extends ErrorReason {
   /** The error that led to this one. */
   readonly cause?: unknown
   /** What you can do about the error. Each class of errors has a default. */
@@ -30,13 +41,48 @@ export class MyelinError<Code extends string = string> extends Error {
   readonly code: Code
   /** What you can do about the error. */
   readonly kind: ErrorKind
+  /** Tells the cases of one code apart, in snake_case. Most errors have none. */
+  declare readonly reason?: string
+  /** Values that belong to the reason. */
+  declare readonly data?: ErrorData
 
   constructor(code: Code, message: string, details: ErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause })
     this.name = new.target.name
     this.code = code
     this.kind = details.kind ?? 'protocol'
+    if (details.reason !== undefined) this.reason = details.reason
+    if (details.data !== undefined) this.data = details.data
   }
+}
+
+/** Whether it is an error of Myelin with one of these reasons. */
+export function hasReason(error: unknown, ...reasons: readonly string[]): error is MyelinError {
+  return error instanceof MyelinError && reasons.includes(error.reason as string)
+}
+
+const reasonName = /^[a-z][a-z0-9_]{0,63}$/
+const dataName = /^[a-z][A-Za-z0-9]{0,63}$/
+const dataFieldsMax = 16
+const dataTextLengthMax = 1000
+
+/**
+ * The reason and the data of an error, or of what another process has sent for one. It leaves out
+ * whatever is malformed or too large. `redact` gets each text of the data.
+ */
+export function readReason(from: unknown, redact = (text: string) => text): ErrorReason {
+  const { reason, data } = Object(from)
+  if (typeof reason !== 'string' || !reasonName.test(reason)) return {}
+  const fields = Object.entries(typeof data === 'object' ? (data ?? {}) : {})
+    .filter(([name, value]) => dataName.test(name) && isDataValue(value))
+    .slice(0, dataFieldsMax)
+    .map(([name, value]) => [name, typeof value === 'string' ? redact(value) : value])
+  return fields.length === 0 ? { reason } : { reason, data: Object.fromEntries(fields) }
+}
+
+function isDataValue(value: unknown): boolean {
+  if (typeof value === 'string') return value.length <= dataTextLengthMax && value.isWellFormed()
+  return typeof value === 'boolean' || Number.isFinite(value)
 }
 
 /** The codes of `BaseError`. */

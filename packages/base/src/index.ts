@@ -29,10 +29,14 @@ export {
   BaseError,
   causeSeparator,
   describeError,
+  type ErrorData,
   type ErrorDetails,
   type ErrorKind,
+  type ErrorReason,
+  hasReason,
   isMailboxAway,
   MyelinError,
+  readReason,
   withoutCauses,
 } from './errors.ts'
 export { type HttpHostOptions, isHttpHostOurs, misdirectedStatus } from './http-host.ts'

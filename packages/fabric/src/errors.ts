@@ -1,6 +1,6 @@
 // The errors of this package, and the numbers by which a peer learns why its request failed.
 
-import { MyelinError } from '@myelin/base'
+import { type ErrorReason, MyelinError } from '@myelin/base'
 import { type OptionCheck, optionCheck } from '@myelin/base/options'
 import type { Verdict } from '@myelin/guard'
 import { SessionError } from '@myelin/session'
@@ -98,12 +98,13 @@ export function failureOfNumber(number: number): FailureCode {
 }
 
 /**
- * A handler throws this to refuse a request with a reason that its sender may read. For any other
+ * A handler throws this to refuse a request with a message that its sender may read. For any other
  * error of a handler, the sender reads "the handler failed", and the log has the details.
  */
 export class Refusal extends FabricError {
-  constructor(reason: string) {
-    super('FABRIC_HANDLER_REFUSED', reason)
+  /** The sender also gets the `reason` and the `data`. */
+  constructor(message: string, { reason, data }: ErrorReason = {}) {
+    super('FABRIC_HANDLER_REFUSED', message, { reason, data })
   }
 }
 

@@ -20,6 +20,7 @@ import type { Established } from './handshake/handshake-steps.ts'
 import type { Beating } from './heartbeat.ts'
 import type { IncomingMessage } from './messages/incoming.ts'
 import type { Priority } from './messages/outbox.ts'
+import type { Failure } from './messages/request-failure.ts'
 import type { PartSink, RequestOptions } from './messages/requests.ts'
 import type { Lease } from './messages/retention.ts'
 import type { TypeNames } from './messages/type-names.ts'
@@ -322,8 +323,8 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#awake().outgoing.canReply(bytes)
   }
 
-  replyFailure(id: number, code: number, message: string, priority: Priority): boolean {
-    return this.#awake().outgoing.replyFailure(id, code, message, priority)
+  replyFailure(id: number, failure: Failure, priority: Priority): boolean {
+    return this.#awake().outgoing.replyFailure(id, failure, priority)
   }
 
   // ── Rest ───────────────────────────────────────────────────────────────────────────────────────────────

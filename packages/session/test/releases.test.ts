@@ -132,3 +132,17 @@ test('a peer without request notes is refused in the handshake', async () => {
   const dialing = dialSession(near, alice.environment, { handlers: alice.handlers })
   await Promise.all([assert.rejects(dialing, refusal), rogueResponder(old, far, { suite: 18 })])
 })
+
+test('a failure has its reason only in version 2, because version 1 takes all of it for text', async () => {
+  for (const [alice, reason] of [
+    [released('0.4.0'), undefined],
+    [running('0.5.0'), 'busy'],
+  ] as const) {
+    const bob = running('0.5.0')
+    bob.onMessage = (message) => message.fail(7, 'not now', { reason: 'busy' })
+    const { near } = await connect(alice, bob)
+    const error = await near.request('echo', Uint8Array.of(1)).catch((thrown) => thrown)
+    assert.deepEqual([error.remoteMessage, error.reason], ['not now', reason])
+    await near.close()
+  }
+})

@@ -1,6 +1,6 @@
 // Runs the handlers of an attached program, and tells the agent how each has ended.
 
-import type { Logger } from '@myelin/base'
+import { type Logger, readReason } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import {
@@ -94,7 +94,12 @@ export class AttachedHandlers {
       const message = code
         ? (error as Error).message
         : 'the handler of an attached program has thrown'
-      link.fail(id, { code: code || 'PROGRAM', message, kind: 'fatal' })
+      link.fail(id, {
+        code: code || 'PROGRAM',
+        message,
+        kind: 'fatal',
+        ...readReason(error instanceof Refusal && error),
+      })
     } finally {
       if (!isAwaited) link.credit(frame)
     }

@@ -7,7 +7,7 @@ import { FabricError } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { SessionError } from '@myelin/session'
 import type { ByteStream } from '@myelin/transport'
-import { misuse, readFault } from '../protocol/door-faults.ts'
+import { type DoorFault, misuse, readFault } from '../protocol/door-faults.ts'
 import {
   agentNumberMin,
   type DoorFrame,
@@ -128,7 +128,7 @@ export class DoorLink {
   }
 
   /** Tells the agent that the program has not handled a message. */
-  fail(id: number, fault: { code: string; message: string; kind: ErrorKind }): void {
+  fail(id: number, fault: DoorFault): void {
     if (id !== 0) this.write({ op: op.fail, id, ...json(fault) })
   }
 
@@ -255,10 +255,10 @@ export const notTaken = {
 
 /** The error of a `fail` or `cancel`. */
 export function errorOf({ payload }: DoorFrame): MyelinError {
-  const { code, message, kind } = readFault(payload)
+  const { code, message, kind, reason, data } = readFault(payload)
   const classes = { FABRIC: FabricError, NODE: NodeError, SESSION: SessionError }
   const Class = classes[code.split('_')[0] as keyof typeof classes] ?? MyelinError
-  return new Class(code as never, message, { kind: kind as ErrorKind })
+  return new Class(code as never, message, { kind: kind as ErrorKind, reason, data })
 }
 
 export function tooOld(): Error {

@@ -1,12 +1,19 @@
 // The errors of the door, as programs and this agent see them.
 
-import { MyelinError, parseBoundedJson, redactAddresses, utf8Decode } from '@myelin/base'
+import {
+  type ErrorReason,
+  MyelinError,
+  parseBoundedJson,
+  readReason,
+  redactAddresses,
+  utf8Decode,
+} from '@myelin/base'
 import { FabricError, Refusal } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { doorCallBytesMax } from './limits.ts'
 
 /** What a program reads about an error: the payload of a `fail` frame. */
-export interface DoorFault {
+export interface DoorFault extends ErrorReason {
   readonly code: string
   readonly message: string
   readonly kind: string
@@ -17,14 +24,15 @@ const messageLengthMax = 1000
 export function describeFault(error: unknown): DoorFault {
   if (error instanceof MyelinError) {
     const { code, message, kind } = error
-    return { code, message: redactAddresses(message).slice(0, messageLengthMax), kind }
+    const shown = redactAddresses(message).slice(0, messageLengthMax)
+    return { code, message: shown, kind, ...readReason(error, redactAddresses) }
   }
   // Errors of other origin may name files and addresses of the machine.
   return { code: 'NODE_DOOR', message: 'the agent failed; its log says why', kind: 'fatal' }
 }
 
-export function misuse(message: string): NodeError {
-  return new NodeError('NODE_DOOR', message, { kind: 'usage' })
+export function misuse(message: string, why?: ErrorReason): NodeError {
+  return new NodeError('NODE_DOOR', message, { kind: 'usage', ...why })
 }
 
 export function forbidden(what: string): NodeError {
@@ -42,10 +50,10 @@ export function programGone(): FabricError {
 
 /** What the sender of a message learns if the program fails to handle it. */
 export function failureOf(payload: Uint8Array, isExact: boolean): Error {
-  const { code, message } = readFault(payload)
+  const { code, message, reason, data } = readFault(payload)
   if (code === 'FABRIC_NO_HANDLER' && isExact) return programGone()
   if (code === 'FABRIC_ANSWER_STREAMED') return new FabricError(code, message)
-  if (code === 'FABRIC_HANDLER_REFUSED') return new Refusal(message)
+  if (code === 'FABRIC_HANDLER_REFUSED') return new Refusal(message, { reason, data })
   // The program has the stack that matters.
   return Object.assign(new Error(`${code}: ${message}`), { stack: '' })
 }
@@ -62,5 +70,6 @@ export function readFault(payload: Uint8Array): DoorFault {
     code: text(code, 'PROGRAM'),
     message: text(message, 'the program failed'),
     kind: text(kind, 'fatal'),
+    ...readReason(value),
   }
 }

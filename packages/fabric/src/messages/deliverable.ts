@@ -1,6 +1,6 @@
 // A message as the dispatcher takes it, and how its sender gets an answer or a failure.
 
-import { emptyBytes } from '@myelin/base'
+import { type ErrorReason, emptyBytes } from '@myelin/base'
 import type { IncomingMessage, ServedRequest } from '@myelin/session'
 import { type MessageTypes, WireError } from '@myelin/wire'
 import { FabricError, type FailureCode, failureNumbers, isTooLarge, Refusal } from '../errors.ts'
@@ -61,9 +61,10 @@ export function answerFailure(
   message: Deliverable,
   code: FailureCode,
   text: string = failureTexts[code],
+  why?: ErrorReason,
 ): void {
   if (message.kind === 'request' || message.isAcknowledged === true)
-    message.fail(failureNumbers[code], text)
+    message.fail(failureNumbers[code], text, why)
 }
 
 /**

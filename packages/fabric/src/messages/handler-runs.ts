@@ -162,7 +162,7 @@ export class HandlerRuns {
     // However a cancelled handler ends, that is no fault, and its caller must not fill the log.
     if (message.served?.isCancelled) this.#counts.unanswered += 1
     else if (error instanceof Refusal)
-      answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message)
+      answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message, error)
     // The handler of `*` has left the message unhandled.
     else if (code === 'FABRIC_NO_HANDLER') this.unhandled(message, text)
     // With a cause, it is about a request that the handler has made.

@@ -1,6 +1,7 @@
 // Sends one message or request in one session: the guard decides first, then the session takes the
 // message.
 
+import { readReason } from '@myelin/base'
 import type { Gate, Verdict } from '@myelin/guard'
 import { type AgentId, capabilityText } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myelin/session'
@@ -162,5 +163,5 @@ export function failureOf(type: string, error: unknown): unknown {
   if (!(error instanceof RequestFailure)) return error
   const code = failureOfNumber(error.remoteCode)
   const message = `the request "${type}" failed at the peer: ${error.remoteMessage}`
-  return new FabricError(code, message, { cause: error, kind: 'recoverable' })
+  return new FabricError(code, message, { cause: error, kind: 'recoverable', ...readReason(error) })
 }

@@ -1,7 +1,7 @@
 // The calls of one feature in an attached program. They are sent in the order in which the program
 // has made them, at most once, and fail with the errors that the feature has in an own agent.
 
-import { MyelinError, sleep, stoppable } from '@myelin/base'
+import { type ErrorDetails, MyelinError, sleep, stoppable } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
 import { pack, unpack } from '../calls/packed-form.ts'
@@ -17,7 +17,7 @@ export interface FeatureErrors {
   classOf?(code: string): ErrorClass | undefined | Promise<ErrorClass | undefined>
 }
 
-type ErrorClass = new (code: never, message: string, details: Pick<MyelinError, 'kind'>) => Error
+type ErrorClass = new (code: never, message: string, details: ErrorDetails) => Error
 
 export interface ChangeSource<Change> {
   readonly after: string | undefined
@@ -185,10 +185,10 @@ export class DoorClient<Methods extends MethodTypes<Methods>> {
 
   async #translate(error: unknown): Promise<unknown> {
     if (!(error instanceof MyelinError)) return error
-    const { code, message, kind } = error
+    const { code, message, kind, reason, data } = error
     if (code === 'NODE_CONTROL') return this.#errors.refusal(message)
     const Class = await this.#errors.classOf?.(code)
-    return Class === undefined ? error : new Class(code as never, message, { kind })
+    return Class === undefined ? error : new Class(code as never, message, { kind, reason, data })
   }
 }
 

@@ -155,6 +155,6 @@ class ControlClient implements Control {
   }
 }
 
-function errorOf({ code, message, kind }: ControlFault): MyelinError {
-  return new MyelinError(code, message, { kind })
+function errorOf({ code, message, ...details }: ControlFault): MyelinError {
+  return new MyelinError(code, message, details)
 }

@@ -7,6 +7,7 @@ import {
   ok,
   parseBoundedJson,
   type Result,
+  readReason,
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
@@ -54,7 +55,8 @@ export function parseControlResponse(line: Uint8Array): ControlResponse | undefi
   const { code, message: says, kind } = error
   if (typeof code !== 'string' || typeof says !== 'string') return undefined
   const kinds = ['recoverable', 'protocol', 'usage', 'fatal'] as const
-  return { id, error: { code, message: says, kind: kinds.find((k) => k === kind) ?? 'protocol' } }
+  const known = kinds.find((one) => one === kind) ?? 'protocol'
+  return { id, error: { code, message: says, kind: known, ...readReason(error) } }
 }
 
 /** Returns what is wrong with the parameters, or undefined. */

@@ -3,6 +3,7 @@
 // method, an unknown or missing parameter or an invalid value is an error, and the call has no
 // effect then. Payloads are encoded by their type and written in base64url. Pure.
 
+import type { ErrorReason } from '@myelin/base'
 import type { RecordOf } from '@myelin/base/check'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { message, OwnMethods } from './own-methods.ts'
@@ -20,7 +21,7 @@ export interface ControlRequest<Method extends ControlMethod = ControlMethod> {
   readonly params: ControlMethods[Method]['params']
 }
 
-export interface ControlFault {
+export interface ControlFault extends ErrorReason {
   readonly code: string
   readonly message: string
   readonly kind: 'recoverable' | 'protocol' | 'usage' | 'fatal'

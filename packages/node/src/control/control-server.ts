@@ -9,6 +9,7 @@ import {
   LineReader,
   type Logger,
   MyelinError,
+  readReason,
   silentLogger,
   utf8Encode,
 } from '@myelin/base'
@@ -274,7 +275,7 @@ function goingAway(): NodeError {
 function faultOf(error: unknown): ControlFault {
   if (error instanceof MyelinError) {
     const { code, message, kind } = error
-    return { code, message, kind }
+    return { code, message, kind, ...readReason(error) }
   }
   return { code: 'INTERNAL', message: describeError(error), kind: 'fatal' }
 }

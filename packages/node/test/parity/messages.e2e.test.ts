@@ -1,3 +1,4 @@
+import { MyelinError } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { eventually } from '@myelin/testkit'
 import { bothWays, codeOf } from './both-ways.ts'
@@ -152,4 +153,35 @@ bothWays(
     return got
   },
   [1, 2, 3],
+)
+
+bothWays(
+  'the sender of a request gets the reason and the data of a refusal, and of no other error',
+  async ({ agent, peer }) => {
+    const why = { reason: 'out_of_stock', data: { left: 3, item: 'tea' } }
+    const errors = [
+      new Refusal('no', why),
+      new MyelinError('SHOP_STORE', 'no', why),
+      new Refusal('no', { ...why, data: { a: 'a'.repeat(600), b: 'b'.repeat(600) } }),
+      new Refusal('no', { reason: 'Out of stock' }),
+      new Refusal('no', { ...why, data: { nested: {} as never, left: 0 } }),
+    ]
+    const refuse = ({ payload }: { payload: unknown }) => Promise.reject(errors[Number(payload)])
+    peer.handle('json', refuse)
+    await agent.handle('json', refuse).ready
+    const read = ({ reason, data }: MyelinError) => [reason, data]
+    const askAll = (ask: (index: number) => Promise<unknown>) =>
+      Promise.all(errors.map((_, index) => ask(index).catch(read)))
+    return [
+      await askAll((index) => agent.request('peer', 'json', index)),
+      await askAll((index) => peer.request('office', 'json', index)),
+    ]
+  },
+  Array(2).fill([
+    ['out_of_stock', { left: 3, item: 'tea' }],
+    [undefined, undefined],
+    ['out_of_stock', undefined],
+    [undefined, undefined],
+    ['out_of_stock', { left: 0 }],
+  ]),
 )

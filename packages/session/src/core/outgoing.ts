@@ -9,7 +9,7 @@ import { requestTimeoutMs, traceBacklogBytesMax, typeNameBytesMax } from '../lim
 import type { Frames } from '../messages/frames.ts'
 import type { IncomingMessage } from '../messages/incoming.ts'
 import { type Priority, priorityNumbers } from '../messages/outbox.ts'
-import { encodeFailure } from '../messages/request-failure.ts'
+import { encodeFailure, type Failure, withReason } from '../messages/request-failure.ts'
 import type { PartSink, RequestOptions, Requests } from '../messages/requests.ts'
 import { joinedTexts, type PendingBatch, type Sender } from '../messages/sender.ts'
 import { carriesTraces, encodeTraceNotes } from '../messages/trace-notes.ts'
@@ -23,6 +23,7 @@ const noRecord = -1
 export interface OutgoingParts {
   readonly environment: { readonly clock: Clock; readonly compressionThresholdBytes: number }
   readonly epochMs: number
+  readonly owner: { readonly agreement: { readonly version: number } }
   readonly lifecycle: Pick<
     Lifecycle,
     'isOpen' | 'isClosed' | 'isConfirmed' | 'confirmed' | 'requireOpen' | 'control'
@@ -216,9 +217,10 @@ export class Outgoing {
    * Never throws, because this is the answer after other failures, and the peer decides how much it
    * reads.
    */
-  replyFailure(id: number, code: number, message: string, priority: Priority): boolean {
+  replyFailure(id: number, { code, message, why }: Failure, priority: Priority): boolean {
     const flags = messageFlags.response | messageFlags.failure
-    const failure = encodeFailure(code, message)
+    const bare = encodeFailure(code, message)
+    const failure = why && this.#parts.owner.agreement.version > 1 ? withReason(bare, why) : bare
     // This is checked first, because an error with its stack trace is expensive, and a peer that
     // reads no answers decides how often it happens.
     if (!this.#parts.sender.hasRoom(failure.length)) return false

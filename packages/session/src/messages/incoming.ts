@@ -1,9 +1,10 @@
 // A message that has arrived. Its handler calls `release` when it has finished. That gives the
 // sender new credit, so a slow handler slows down its own sender and no other.
 
-import { emptyBytes } from '@myelin/base'
+import { type ErrorReason, emptyBytes } from '@myelin/base'
 import { partCreditBytes } from '../limits.ts'
 import type { Priority } from './outbox.ts'
+import type { Failure } from './request-failure.ts'
 import type { Lease } from './retention.ts'
 import type { ServedRequest } from './served.ts'
 
@@ -18,7 +19,7 @@ export interface MessageOwner {
     isPart?: boolean,
   ): boolean
   canReply(bytes: number): boolean
-  replyFailure(id: number, code: number, message: string, priority: Priority): boolean
+  replyFailure(id: number, failure: Failure, priority: Priority): boolean
 }
 
 /** A request expects a response; a plain message does not. */
@@ -125,12 +126,13 @@ export class IncomingMessage {
 
   /**
    * Answers a request with a failure: a number that the application defines, and one line of text.
-   * Never throws. Returns false if the peer does not even accept that.
+   * A peer of version 1 does not get `why`. Never throws. Returns false if the peer does not even
+   * accept that.
    */
-  fail(code: number, message: string): boolean {
+  fail(code: number, message: string, why?: ErrorReason): boolean {
     if (this.served?.isCancelled) return false
     // It must not overtake the parts that were sent before.
     const priority = this.served?.isStreamed ? this.priority : 'normal'
-    return this.#owner.replyFailure(this.id, code, message, priority)
+    return this.#owner.replyFailure(this.id, { code, message, why }, priority)
   }
 }
