@@ -266,7 +266,8 @@ export class Groups implements AsyncDisposable {
     refused.promise.catch(() => {})
     this.#entering.set(group, { via, refuse: refused.reject })
     try {
-      await this.#post(via, group, 'lineage', emptyBytes)
+      // If the member's roles for this agent refuse the frame, no answer will come.
+      this.#post(via, group, 'lineage', emptyBytes, 'stored').catch(refused.reject)
       return await Promise.race([joined, refused.promise])
     } finally {
       this.#entering.delete(group)
@@ -351,8 +352,8 @@ export class Groups implements AsyncDisposable {
     }
   }
 
-  async #post(to: AgentId, group: string, kind: FrameKind, body: Uint8Array): Promise<void> {
-    await this.#parts.post(to, encodeFrame({ kind, group, epoch: noEpoch, body }))
+  async #post(to: AgentId, group: string, kind: FrameKind, body: Uint8Array, receipt?: 'stored') {
+    await this.#parts.post(to, encodeFrame({ kind, group, epoch: noEpoch, body }), receipt)
   }
 
   async #save(): Promise<void> {

@@ -30,9 +30,10 @@ export interface GroupStore {
 
 /**
  * Sends a frame to another agent, at some time and in order for each receiver. Resolves when the
- * frame was taken over, which may be long before it arrives.
+ * frame was taken over, which may be long before it arrives. With `stored`, it resolves when the
+ * receiver has it, and rejects if the receiver refuses it.
  */
-export type GroupPost = (to: AgentId, frame: Uint8Array) => Promise<void>
+export type GroupPost = (to: AgentId, frame: Uint8Array, receipt?: 'stored') => Promise<void>
 
 /** The parts of `Groups`. */
 export interface GroupParts {

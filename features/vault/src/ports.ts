@@ -169,6 +169,8 @@ export interface SyncGoal {
 
 export interface VaultMembers {
   sync(goal: SyncGoal): Promise<VaultSynced>
+  /** Rejects with `VAULT_FORBIDDEN` if roles keep the vault from an agent. */
+  requireOfferable(agent: AgentId): Promise<void>
   /** Called after this copy may have signed a list of what is gone. */
   listChanged(): void
   /** Whether another agent that is an owner has said that it has a batch. */

@@ -60,6 +60,7 @@ export class Sharing {
       ...(except && { except: [...except] }),
     }))
     await this.#write(async () => {
+      if (this.#needsOffer(agent, rules)) await this.#parts.members()?.requireOfferable(agent)
       // The permit keeps what this copy has of the agent's work, so that should be all.
       if (this.#endsWork(agent, rules))
         await this.#parts
@@ -222,6 +223,15 @@ export class Sharing {
   }
 
   /** Whether changes of the agent that this copy lacks would count no more. */
+  /** Whether an agent gets its first right to a copy. Nothing may hold up the change of a member's rights. */
+  #needsOffer(agent: AgentId, rules: readonly VaultRule[]): boolean {
+    const { permissions, signer } = this.#parts
+    const isForCopy = ({ may }: VaultRule) => may.some((right) => right !== 'ask')
+    const before = permissions.of(agent).at(-1)?.rules ?? []
+    const isMember = agent === signer.agent || permissions.isOwner(agent) || before.some(isForCopy)
+    return !isMember && rules.some(isForCopy)
+  }
+
   #endsWork(agent: AgentId, rules: readonly VaultRule[]): boolean {
     const { permissions } = this.#parts
     if (permissions.isOwner(agent)) return !isOwning({ rules })

@@ -362,6 +362,7 @@ export class Vault implements AsyncDisposable {
    * Says what an agent may do from now on; nothing, without rules. Only an owner can do this. Before it
    * narrows or ends a right to write, it gets the agent's work from the reachable members, and that stays.
    * All else that the agent writes without permission is dropped by everyone who has heard of this.
+   * Rejects with `VAULT_FORBIDDEN`, and permits nothing, if roles keep the vault from a new member.
    */
   async permit(agent: AgentId, rules: readonly VaultRule[]): Promise<void> {
     await this.#opening.sharing.permit(agent, rules)

@@ -29,7 +29,7 @@ import type { Drain } from './drain.ts'
 import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
 import { FabricPeers } from './fabric-peers.ts'
-import { mailSender, type SendMail } from './mail-sender.ts'
+import { mailSender, requireRecipient, type SendMail } from './mail-sender.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import type { PathExplanation } from './mailbox/path-choice.ts'
 import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
@@ -329,6 +329,14 @@ export class Fabric extends FabricPeers implements Agent {
     options: MessageOptions & PathOptions & RequestOptions = {},
   ): Promise<Received<never>> {
     return this.#messenger.request(to, type, payload, options)
+  }
+
+  /**
+   * Throws what mail of this type to the agent would throw for its roles or capabilities. A feature
+   * calls this before it stores something that depends on such messages.
+   */
+  requireAllowed(to: AgentId, type: string): void {
+    requireRecipient(this.#parts, this.internals.parts.gateOfAbsent, to, type)
   }
 
   requestStream(

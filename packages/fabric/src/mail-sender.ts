@@ -1,5 +1,6 @@
 // Puts what the program sends as mail into the outbox, once its recipient is known and may have it.
 
+import type { AgentId } from '@myelin/identity'
 import type { PeerTarget } from './connections/address-book.ts'
 import { checkOptions } from './errors.ts'
 import type { FabricParts, FabricWorks } from './fabric-parts.ts'
@@ -15,13 +16,13 @@ export type SendMail = (
 ) => Promise<Receipt | undefined>
 
 export function mailSender(
-  { types, targets, connections, mailbox }: FabricWorks,
+  works: FabricWorks,
   gateOfAbsent: FabricParts['gateOfAbsent'],
 ): SendMail {
+  const { types, targets, mailbox } = works
   const post = (to: PeerTarget, type: string, bytes: Uint8Array, options: MailOptions) => {
     const agent = targets.other(to)
-    const gate = connections.links.any(agent)?.gate ?? gateOfAbsent?.(agent)
-    if (gate !== undefined) requireMailAllowed(gate, agent, type)
+    requireRecipient(works, gateOfAbsent, agent, type)
     return mailbox.send(agent, type, bytes, options)
   }
   // The mailbox returns a promise already, so `async` is not needed.
@@ -39,4 +40,15 @@ export function mailSender(
       return Promise.reject(error)
     }
   }
+}
+
+/** Throws `FABRIC_FORBIDDEN` or `FABRIC_INCAPABLE`. An agent whose rights are not known yet passes. */
+export function requireRecipient(
+  { connections }: FabricWorks,
+  gateOfAbsent: FabricParts['gateOfAbsent'],
+  agent: AgentId,
+  type: string,
+): void {
+  const gate = connections.links.any(agent)?.gate ?? gateOfAbsent?.(agent)
+  if (gate !== undefined) requireMailAllowed(gate, agent, type)
 }

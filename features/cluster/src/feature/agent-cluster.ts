@@ -202,7 +202,10 @@ export class Cluster implements FeatureDuties {
    * a new member does not answer and catch up, or if too few of the voters would be there.
    */
   async change(changes: readonly MemberChange[]): Promise<void> {
-    await (await this.#cluster).changeMembers(changes)
+    const store = await this.#cluster
+    const added = [...changes].filter((one) => one?.kind === 'voter' || one?.kind === 'learner')
+    if (store.copy !== undefined) this.#life.requireAllowed(added.map(({ node }) => node))
+    await store.changeMembers(changes)
   }
 
   /** Resolves when the voter leads. Rejects with `NODE_CLUSTER` if it cannot, or does not in time. */

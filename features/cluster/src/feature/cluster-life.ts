@@ -55,6 +55,17 @@ export class ClusterLife {
     return this.seat.opened !== undefined || this.#starts > 0 || this.#isKept
   }
 
+  /** Throws `NODE_CLUSTER` if the roles of one of these agents keep the cluster's messages from it. */
+  requireAllowed(members: readonly string[]): void {
+    const { fabric } = this.#host
+    for (const member of members)
+      try {
+        if (member !== fabric.id) fabric.requireAllowed(member as AgentId, clusterFrameType)
+      } catch (error) {
+        throw clusterFault(`a member cannot take part in the cluster: ${describeError(error)}`)
+      }
+  }
+
   /** Rejects if the agent is in no cluster, or another process has it open. */
   async store(): Promise<ClusterStore> {
     return required(await this.seat.get())
@@ -69,6 +80,7 @@ export class ClusterLife {
     this.#starts += 1
     const starting = this.seat.step(async () => {
       if (this.seat.opened !== undefined || this.#isKept) throw await this.#inClusterAlready()
+      if (wanted.at === undefined) this.requireAllowed([...wanted.members, ...(wanted.from ?? [])])
       const isNear = wanted.at === undefined && (await this.#left.check(wanted, this.#parts))
       // Members of the cluster that it has left may be added to this one later.
       const isAlone = `${wanted.members}` === this.#host.fabric.id

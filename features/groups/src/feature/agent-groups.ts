@@ -211,8 +211,11 @@ export async function openGroups(
     objects,
     isShut: (peer) => judge.isShut(peer),
     hears: memberPolicy(host, objects),
-    post: async (to, frame) => {
-      await fabric.send(to, groupFrameType, frame, { receipt: 'none', ttlMs: frameTtlMs })
+    post: async (to, frame, receipt) => {
+      await fabric.mail.send(to, groupFrameType, frame, {
+        receipt: receipt ?? 'none',
+        ttlMs: frameTtlMs,
+      })
     },
   })
   const list = new GroupListFile(host, groups)

@@ -31,3 +31,6 @@ assert(offersOfPeerMax * 2 <= offersMax, 'one peer must leave room for others')
 
 /** How long after a failed write the file of a vault is opened again. */
 export const reopenMs = 500
+
+/** How long the first permit for a connected agent waits to learn whether that agent refuses vaults, in ms. */
+export const offerProbeMs = 2000

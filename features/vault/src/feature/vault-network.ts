@@ -1,19 +1,23 @@
 // Carries what copies of a vault tell each other, over sessions and as mail.
 
-import { type Clock, withDeadline } from '@myelin/base'
-import type { Audience, Fabric } from '@myelin/fabric'
+import { type Clock, emptyBytes, withDeadline } from '@myelin/base'
+import type { Audience, Fabric, FabricError } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { nextTurn } from '#platform/feature'
+import { VaultError } from '../errors.ts'
 import type { VaultNetwork } from '../sync/network.ts'
-import { handoverMs, waitingBytesMax, waitingMailsMax } from './limits.ts'
-import { parcelType } from './names.ts'
+import { handoverMs, offerProbeMs, waitingBytesMax, waitingMailsMax } from './limits.ts'
+import { invitationType, parcelType } from './names.ts'
 import type { VaultPeers } from './vault-peers.ts'
 
 /** A member that is away for longer says what it lacks when it returns. */
 const mailTtlMs = 30 * 86_400_000
 
 export interface VaultCarrier
-  extends Pick<Fabric, 'send' | 'request' | 'connect' | 'peers' | 'mailbox' | 'sessionsWith'> {
+  extends Pick<
+    Fabric,
+    'send' | 'request' | 'connect' | 'peers' | 'mailbox' | 'sessionsWith' | 'requireAllowed'
+  > {
   readonly isCloseLimited?: boolean
   readonly audience: Pick<Audience, 'includes'>
 }
@@ -37,6 +41,20 @@ export class AgentNetwork implements VaultNetwork {
     const { payload } = await this.#agent.request(to, parcelType, parcel)
     // The payload's memory belongs to the session.
     return (payload as Uint8Array).slice()
+  }
+
+  async requireOfferable(to: AgentId): Promise<void> {
+    try {
+      this.#agent.requireAllowed(to, invitationType)
+      // Only the peer knows which roles it has given this agent. It answers an empty parcel with nothing.
+      if (this.isConnected(to))
+        await this.#agent.request(to, parcelType, emptyBytes, { timeoutMs: offerProbeMs })
+    } catch (cause) {
+      const { code, message } = cause as FabricError
+      if (code !== 'FABRIC_FORBIDDEN' && code !== 'FABRIC_INCAPABLE') return
+      const text = `the vault cannot be offered to ${to}, so nothing was permitted: ${message}`
+      throw new VaultError('VAULT_FORBIDDEN', text, { cause })
+    }
   }
 
   connect(to: AgentId, signal: AbortSignal): Promise<unknown> {

@@ -94,6 +94,7 @@ export class Exchange implements AsyncDisposable {
     })
     parts.vault.syncBy({
       sync: (goal) => this.#calls.sync(goal),
+      requireOfferable: async (agent) => await network.requireOfferable?.(agent),
       listChanged: () => this.#spreadList(),
       isAtOwner: (batch) =>
         given.vault.owners().some((owner) => includes(this.#post.endsOf(owner), [batch])),

@@ -10,6 +10,8 @@ export interface VaultNetwork {
   /** Sends mail to a member that is away. Resolves when the mailbox has taken it. */
   post(to: AgentId, parcel: Uint8Array): Promise<void>
   isConnected(agent: AgentId): boolean
+  /** Rejects with `VAULT_FORBIDDEN` if roles keep the vault from an agent. */
+  requireOfferable?(agent: AgentId): Promise<void>
   /** Opens a session. */
   connect?(agent: AgentId, signal: AbortSignal): Promise<unknown>
   /** How long a slow link may stand still, in ms. */
@@ -45,6 +47,7 @@ export function sendingWhenSettled(
       )
     },
     isConnected: (agent) => network.isConnected(agent),
+    requireOfferable: async (agent) => await network.requireOfferable?.(agent),
     connect: async (agent, signal) => await network.connect?.(agent, signal),
     get outageMs() {
       return network.outageMs ?? 0
