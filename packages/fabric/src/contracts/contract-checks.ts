@@ -12,7 +12,13 @@ import {
 } from '@myelin/base/contracts'
 import { warnOnce } from '@myelin/base/options'
 import { outgoingValue } from '@myelin/base/outgoing-value'
-import { jsonType, type MessageType, type MessageTypes, WireError } from '@myelin/wire'
+import {
+  builtInTypes,
+  jsonType,
+  type MessageType,
+  type MessageTypes,
+  WireError,
+} from '@myelin/wire'
 import { FabricError, Refusal } from '../errors.ts'
 import type { HandlerInput, Received } from '../messages/message.ts'
 import { isStreamOfValues } from '../messages/streamed-answer.ts'
@@ -40,7 +46,9 @@ export function typeOf(types: MessageTypes, contract: Contract): string {
     // This also replaces a type that the agent knows only by its name.
     types.register(jsonType({ name }))
   } catch (error) {
-    if (!(error instanceof WireError && error.code === 'WIRE_TYPE_DUPLICATE')) throw error
+    // The codec of a built-in type would refuse the contract's fields, or drop them.
+    const isTaken = error instanceof WireError && error.code === 'WIRE_TYPE_DUPLICATE'
+    if (!isTaken || Object.hasOwn(builtInTypes, name)) throw error
   }
   known.add(types.get(name) as object)
   return name

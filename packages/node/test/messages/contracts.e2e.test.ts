@@ -44,6 +44,20 @@ async function openPair(mode: string, isMesh = false) {
 }
 
 for (const mode of ['own', 'hosting', 'attached']) {
+  test(`${mode}: the name of a built-in type is refused as a name`, async () => {
+    await using pair = await openPair(mode)
+    const { bank, shop } = pair
+    for (const name of ['ping', 'echo', 'status-update', 'forward-data']) {
+      const taken = new RegExp(`"${name}" is the name of a built-in message type`)
+      const refusal = { code: 'WIRE_TYPE_DUPLICATE', message: taken }
+      const own = contract({ name })
+      await assert.rejects(shop.request(bank.id, own, { state: 'idle', euros: 1 }), refusal)
+      assert.throws(() => bank.handle(own, () => 1), refusal)
+      assert.throws(() => shop.types.register(jsonType({ name })), refusal)
+      await assert.rejects(shop.request(bank.id, name, { euros: 1 }), taken)
+    }
+  })
+
   test(`${mode}: a contract checks the form that travels, and only declared fields leave`, async () => {
     await using pair = await openPair(mode)
     const { bank, shop } = pair

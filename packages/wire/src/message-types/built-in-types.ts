@@ -42,7 +42,12 @@ import {
 } from '../nnp/neural-data.ts'
 import { jsonType } from './json-type.ts'
 import { type SchemaTypeOptions, schemaType } from './message-schema.ts'
-import { type MessageType, MessageTypes, type MessageTypesOptions } from './message-types.ts'
+import {
+  builtInNameProblem,
+  type MessageType,
+  MessageTypes,
+  type MessageTypesOptions,
+} from './message-types.ts'
 
 /** A task for an agent. */
 export interface TaskAssignment {
@@ -146,9 +151,6 @@ const record = where(
   `a peer record of 1 to ${discoveryRecordBytesMax} bytes`,
 )
 
-/** Permissions can be limited to single layers of a network. */
-const aboutLayer = { resource: ({ layer }: { readonly layer: number }) => `layer/${layer}` }
-
 /** The built-in types by name. */
 export const builtInTypes: {
   readonly [Name in BuiltInName]: FixedType<BuiltInPayloads[Name]>
@@ -206,10 +208,10 @@ export const builtInTypes: {
         ? undefined
         : 'data_length_invalid',
   }),
-  'forward-data': { name: 'forward-data', id: 0x24, ...aboutLayer, ...forwardData },
-  'backward-data': { name: 'backward-data', id: 0x25, ...aboutLayer, ...backwardData },
-  'hebbian-data': { name: 'hebbian-data', id: 0x26, ...aboutLayer, ...hebbianData },
-  'weight-sync': { name: 'weight-sync', id: 0x27, ...aboutLayer, ...weightSync },
+  'forward-data': layerType('forward-data', 0x24, forwardData),
+  'backward-data': layerType('backward-data', 0x25, backwardData),
+  'hebbian-data': layerType('hebbian-data', 0x26, hebbianData),
+  'weight-sync': layerType('weight-sync', 0x27, weightSync),
   coordination: fixedType<Coordination>({
     name: 'coordination',
     id: 0x30,
@@ -239,7 +241,7 @@ type FixedType<Payload> = MessageType<Payload> & { readonly id: number }
 function rawType(name: string, id: number): FixedType<Uint8Array> {
   const encode = (payload: Uint8Array) => {
     if (isBytes(payload)) return payload
-    throw new WireError('WIRE_PAYLOAD_INVALID', `a payload of ${name} must be a Uint8Array`)
+    throw payloadError(name, `a payload of ${name} must be a Uint8Array`)
   }
   return { name, id, encode, decode: (payload) => ok(payload) }
 }
@@ -248,7 +250,32 @@ function fixedType<Payload extends object>(
   options: SchemaTypeOptions<Payload> & { readonly id: number },
 ): FixedType<Payload> {
   assert(options.id < messageTypeIdCustomMin, 'built-in numbers are below those of applications')
-  return { ...schemaType(options), id: options.id }
+  return explainingName({ ...schemaType(options), id: options.id })
+}
+
+/** Permissions can be limited to single layers of a network. */
+function layerType<Payload extends { readonly layer: number }>(
+  name: string,
+  id: number,
+  codec: Pick<MessageType<Payload>, 'encode' | 'decode'>,
+): FixedType<Payload> {
+  return explainingName({ name, id, resource: ({ layer }) => `layer/${layer}`, ...codec })
+}
+
+/** A payload that does not fit often comes from a program that takes the name for a free one. */
+function explainingName<Payload>(type: FixedType<Payload>): FixedType<Payload> {
+  const encode = (payload: Payload) => {
+    try {
+      return type.encode(payload)
+    } catch (error) {
+      throw payloadError(type.name, (error as Error).message, error)
+    }
+  }
+  return { ...type, encode }
+}
+
+function payloadError(name: string, fault: string, cause?: unknown): WireError {
+  return new WireError('WIRE_PAYLOAD_INVALID', `${fault}; ${builtInNameProblem(name)}`, cause)
 }
 
 /** Impossible dimensions overflow to a number that no payload's length equals. */

@@ -50,6 +50,11 @@ export interface MessageTypesOptions {
   readonly typesMax?: number
 }
 
+/** Why a program cannot give a built-in type's name to a type or contract of its own. */
+export function builtInNameProblem(name: string): string {
+  return `"${name}" is the name of a built-in message type; for a payload of your own, choose another name`
+}
+
 /** The message types that an agent knows. */
 export class MessageTypes {
   readonly #byName = new Map<string, MessageType>()
@@ -139,6 +144,8 @@ export class MessageTypes {
         `"${name}" is reserved for the library; use another name`,
       )
     }
+    if (this.#byName.has(name) && this.#fixed.has(name))
+      throw new WireError('WIRE_TYPE_DUPLICATE', builtInNameProblem(name))
     if (this.#byName.has(name) && isFeatureType(this, name))
       throw new WireError('WIRE_TYPE_DUPLICATE', featureTypeProblem(name))
     if (this.#byName.has(name) || (id !== undefined && this.#byId.has(id))) {
