@@ -10,11 +10,9 @@ export type {
 } from '@myelin/fabric'
 export {
   type Agent,
-  type AgentMail,
   type AgentNat,
   type AgentSessions,
   type AgentStats,
-  type AgentTopics,
   type AnswerOf,
   type BroadcastOutcome,
   type DatagramChannel,
@@ -36,6 +34,7 @@ export {
   type MailReader,
   type MailSendOptions,
   type MailStore,
+  type MailWithContracts as AgentMail,
   type MessageOptions,
   type MulticastGroup,
   type OwnedGroup,
@@ -64,6 +63,7 @@ export {
   type Subscription,
   scoreOf,
   type TopicReader,
+  type TopicsWithContracts as AgentTopics,
   type Traffic,
   type TypedReply,
   verifyReceipt,

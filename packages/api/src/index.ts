@@ -4,13 +4,13 @@ export { MyelinError } from '@myelin/base'
 export type { StandardSchema } from '@myelin/base/contracts'
 export { type Contract, contract } from '@myelin/base/contracts'
 export {
-  type AgentMail,
   type AgentSessions,
   type AgentStats,
-  type AgentTopics,
   type AgentUdp,
+  type MailWithContracts as AgentMail,
   Refusal,
   reply,
+  type TopicsWithContracts as AgentTopics,
 } from '@myelin/fabric'
 export { NodeError, type NodeErrorCode } from '@myelin/feature'
 export type { AgentGroups } from '@myelin/groups/feature'

@@ -120,6 +120,8 @@ export type {
   AgentTopics,
   AgentUdp,
   DeliveryStats,
+  MailWithContracts,
+  TopicsWithContracts,
 } from './member-groups.ts'
 export type { Audience, BroadcastOutcome, Subject } from './messages/audience.ts'
 export type { HiddenRoutes } from './messages/circuit-path.ts'

@@ -6,6 +6,7 @@ import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
 import type { KeepOptions } from './connections/keeper.ts'
 import type { PeerEvent, Traffic } from './connections/peer-info.ts'
 import type { PoolStats } from './connections/pool.ts'
+import type { ContractMail, ContractTopics } from './contracts/contract-calls.ts'
 import type {
   DatagramChannel,
   GroupOptions,
@@ -82,6 +83,30 @@ export interface AgentTopics {
     options?: SubscribeOptions,
   ): Subscription
   subscribe<Payload = unknown>(topic: string, options?: TopicReaderOptions): TopicReader<Payload>
+}
+
+/**
+ * The mail of an agent that `createAgent` returns (docs/guides/mail.md). Its calls also take contracts.
+ *
+ * @see docs/reference/api.md#mail
+ */
+export interface MailWithContracts extends AgentMail {
+  /** Sends mail and resolves with a signed receipt: `stored` by default. With `none` it resolves when the mail is kept here. */
+  readonly send: ContractMail['send'] & AgentMail['send']
+  /** Reads mail that has no handler, at your own pace. Mail that you do not acknowledge is delivered again. */
+  readonly inbox: ContractMail['inbox'] & AgentMail['inbox']
+}
+
+/**
+ * The topics of an agent that `createAgent` returns. Its calls also take contracts.
+ *
+ * @see docs/reference/api.md#topics
+ */
+export interface TopicsWithContracts extends AgentTopics {
+  /** Publishes under a topic, such as `news/ai`, to all connected peers that subscribe to it. */
+  readonly publish: ContractTopics['publish'] & AgentTopics['publish']
+  /** Subscribes to a topic, to all topics below a prefix (`news/*`) or to all topics (`*`). */
+  readonly subscribe: ContractTopics['subscribe'] & AgentTopics['subscribe']
 }
 
 /**
