@@ -14,13 +14,14 @@ const list = 'docs/reference/exports.txt'
 const header =
   '# The names that each entry point exports. Renew: node scripts/check-exports.ts --write'
 
-const faults = entryPoints(root).flatMap((entry) => [
+const entries = entryPoints(root)
+const faults = entries.flatMap((entry) => [
   ...listFaults(entry, readFileSync(join(root, entry.source), 'utf8')),
 ])
 for (const fault of faults) console.error(`exports: ${fault}`)
 if (faults.length > 0) process.exit(1)
 
-const current = entryPoints(root).flatMap((entry) =>
+const current = entries.flatMap((entry) =>
   exportedNames(join(root, entry.source)).map(
     ({ name, isType }) => `${entry.name} ${name}${isType ? ' (type)' : ''}`,
   ),
@@ -39,4 +40,5 @@ else if (kept !== text) {
   console.error([...changes, `exports: ${list} is out of date; ${mend}`].join('\n'))
   process.exit(1)
 }
-console.log([...changes, `exports: ${list} lists all ${current.length} names`].join('\n'))
+const counts = `${current.length} names of ${entries.length} entry points`
+console.log([...changes, `exports: ${list} lists all ${counts}`].join('\n'))
