@@ -13,7 +13,6 @@ import {
 } from '@myelin/session'
 import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { type MessageTypes, messageCreditBytes } from '@myelin/wire'
-import { Datagrams } from '#datagrams'
 import { agentMailbox, type MailParts, takeMail } from './agent-mail.ts'
 import { AddressBook } from './connections/address-book.ts'
 import type { CircuitOptions } from './connections/circuit-breaker.ts'
@@ -23,6 +22,8 @@ import { Hiding } from './connections/hiding.ts'
 import type { PoolOptions } from './connections/pool.ts'
 import { Reception } from './connections/reception.ts'
 import { Targets } from './connections/targets.ts'
+import { LazyDatagrams } from './datagrams/lazy-datagrams.ts'
+import type { OpenDatagrams } from './datagrams/ports.ts'
 import { DeliveryReceiver } from './delivery/delivery-receiver.ts'
 import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.ts'
 import { Drain } from './drain.ts'
@@ -68,7 +69,8 @@ export interface FabricParts {
   readonly circuits?: CircuitOptions
   readonly delivery?: OutboxOptions
   readonly mail: MailParts
-  /** Carries datagrams. Without it, the agent has none. */
+  /** Without these two, the agent has no datagrams. */
+  readonly openDatagrams?: OpenDatagrams
   readonly datagramTransport?: DatagramTransport
   /** Size of the largest datagram to send and to accept, in bytes. */
   readonly datagramBytesMax?: number
@@ -83,7 +85,7 @@ export interface FabricWorks extends MessengerParts {
   readonly deliverySender: DeliverySender
   readonly deliveryReceiver: DeliveryReceiver
   readonly mailbox: Mailbox
-  readonly datagrams: Datagrams
+  readonly datagrams: LazyDatagrams
   readonly publisher: Publisher
   readonly subscriptions: Subscriptions
   readonly gaps: Gaps
@@ -135,7 +137,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     hiding,
     connections: () => connections,
   })
-  const datagrams = new Datagrams(
+  const datagrams = new LazyDatagrams(
     {
       clock,
       random,
@@ -148,6 +150,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
       suite: suiteCiphers[environment.abilities.suites[0] ?? 'chacha20-poly1305'][0],
     },
     id,
+    parts.openDatagrams,
   )
   const epoch = random.fill(new Uint8Array(epochBytes))
   const publisher = new Publisher({ clock, epoch, closing, connections: () => connections })
@@ -198,7 +201,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     isNeeded: (agent) => deliverySender.hasPending(agent),
     isListening: (link) => subscriptions.isListening(link),
     sessionEnded: (link) => {
-      datagrams.sessionEnded(link)
+      datagrams.endpoint?.sessionEnded(link)
       publisher.sessionEnded(link)
     },
   })
@@ -206,7 +209,7 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
   const rights = guard.watch((isGain) => {
     if (isGain) return
     subscriptions.rightsChanged()
-    datagrams.rightsChanged()
+    datagrams.endpoint?.rightsChanged()
   })
   closing.addEventListener('abort', () => rights[Symbol.dispose](), { once: true })
   const reception: Reception = new Reception({

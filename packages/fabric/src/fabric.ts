@@ -140,7 +140,7 @@ export class Fabric extends FabricPeers implements Agent {
     this.topics = { publish: this.publish.bind(this), subscribe: this.subscribe.bind(this) }
     this.udp = {
       get addresses() {
-        return works.datagrams.addresses
+        return works.datagrams.endpoint?.addresses ?? []
       },
       open: this.datagrams.bind(this),
       handle: this.handleDatagrams.bind(this),
@@ -182,8 +182,9 @@ export class Fabric extends FabricPeers implements Agent {
   /** Starts listening on an address. */
   async listen(address: string): Promise<void> {
     this.#requireOpen()
-    if (this.#parts.datagrams.handles(address)) await this.#parts.datagrams.bind(address)
-    else await this.#parts.reception.listen(address)
+    const { datagrams, reception } = this.#parts
+    if (datagrams.handles(address)) await (await datagrams.load()).bind(address)
+    else await reception.listen(address)
   }
 
   /**
@@ -202,7 +203,7 @@ export class Fabric extends FabricPeers implements Agent {
   }
 
   get datagramAddresses(): readonly string[] {
-    return this.#parts.datagrams.addresses
+    return this.udp.addresses
   }
 
   async datagrams(
@@ -211,9 +212,10 @@ export class Fabric extends FabricPeers implements Agent {
   ): Promise<DatagramChannel<never>> {
     checkOptions('udp.open', options, { type: is.text, signal: is.signal })
     const { type = 'data', signal } = options
+    const endpoint = await this.#parts.datagrams.load()
     await this.targets.whenResolved(to, { signal })
     const channel = await this.targets.through(to, { signal }, (link) =>
-      this.#parts.datagrams.open(link, type, signal),
+      endpoint.open(link, type, signal),
     )
     // The codec of the type ensures that the payload fits.
     return channel as unknown as DatagramChannel<never>
@@ -226,7 +228,7 @@ export class Fabric extends FabricPeers implements Agent {
   async multicastGroup(options: GroupOptions): Promise<OwnedGroup<never>> {
     checkOptions('udp.createGroup', options, groupRules)
     this.#requireOpen()
-    const group = await this.#parts.datagrams.createGroup(options)
+    const group = await (await this.#parts.datagrams.load()).createGroup(options)
     return group as unknown as OwnedGroup<never>
   }
 
@@ -237,9 +239,10 @@ export class Fabric extends FabricPeers implements Agent {
   ): Promise<MulticastGroup<never>> {
     checkOptions('udp.joinGroup', options, { isListener: is.flag, signal: is.signal })
     const { signal } = options
+    const endpoint = await this.#parts.datagrams.load()
     await this.targets.whenResolved(owner, { signal })
     const group = await this.targets.through(owner, { signal }, (link) =>
-      this.#parts.datagrams.joinGroup(link, name, options),
+      endpoint.joinGroup(link, name, options),
     )
     return group as unknown as MulticastGroup<never>
   }

@@ -46,6 +46,7 @@ export type {
   ContractTopics,
 } from './contracts/contract-calls.ts'
 export { acceptContracts, acceptMeshContracts } from './contracts/contract-members.ts'
+export { Datagrams } from './datagrams/datagrams.ts'
 export type {
   DatagramChannel,
   GroupOptions,

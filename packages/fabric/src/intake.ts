@@ -20,7 +20,7 @@ import {
 } from '@myelin/wire'
 import type { Connections } from './connections/connections.ts'
 import type { Link } from './connections/links.ts'
-import type { Datagrams } from './datagrams/datagrams.ts'
+import type { LazyDatagrams } from './datagrams/lazy-datagrams.ts'
 import { decodeDeliveryAck } from './delivery/delivery-codec.ts'
 import { type DeliveryReceiver, endBadSession } from './delivery/delivery-receiver.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
@@ -47,7 +47,7 @@ export interface IntakeParts extends Pick<PacerParts, 'clock' | 'held'> {
   readonly dispatcher: Dispatcher
   readonly sender: DeliverySender
   readonly receiver: DeliveryReceiver
-  readonly datagrams: Datagrams
+  readonly datagrams: LazyDatagrams
   readonly publisher: Pick<Publisher, 'take' | 'answerTo'>
   readonly subscriptions: Pick<Subscriptions, 'changed' | 'take' | 'routeOf' | 'stopCounting'>
   /** Takes a batch of mail and answers it; undefined if the agent has no mailbox. */

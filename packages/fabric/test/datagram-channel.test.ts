@@ -49,7 +49,7 @@ async function scene(options: Parameters<typeof party>[1] = {}): Promise<Scene> 
 /** Alice opens a channel; both ends have proved each other's address. */
 async function opened({ world, alice, bob, connection }: Scene) {
   const accepted = Promise.withResolvers<Channel>()
-  using _ = bob.datagrams.handle('data', (channel) => accepted.resolve(channel))
+  bob.handle('data', (channel) => accepted.resolve(channel))
   const opening = alice.datagrams.open(connection.link(alice), 'data')
   await world.clock.advance(1_000)
   const [near, far] = await Promise.all([opening, accepted.promise])
@@ -222,7 +222,7 @@ test('a peer with two addresses stays at the first that is proved, and does not 
 test('a named address that never answers gets a few challenges, and the caller hears that there is no way', async () => {
   const place = await scene()
   const { world, alice, bob, connection } = place
-  bob.datagrams.handle('data', () => {})
+  bob.handle('data', () => {})
   world.passes = () => false
   const opening = alice.datagrams.open(connection.link(alice), 'data')
   const refused = assert.rejects(opening, isUnreachable)
@@ -239,7 +239,7 @@ test('nobody is made to send to groups, to everybody or to a port that is none',
   const place = await scene()
   const { world, alice, bob, connection } = place
   const victims = ['/ip4/239.1.2.3/udp/9', '/ip4/255.255.255.255/udp/9', '/ip4/192.0.2.7/udp/0']
-  bob.datagrams.handle('data', () => {})
+  bob.handle('data', () => {})
   const open = encodeControl({
     kind: 'open',
     type: 'data',
@@ -262,7 +262,7 @@ test('a socket on all interfaces is reached where the session is', async () => {
   await bob.datagrams.bind('/ip4/0.0.0.0/udp/4001')
   const addresses = ['/ip4/192.0.2.1/tcp/1', '/ip4/192.0.2.2/tcp/2']
   const connection = connect(world, alice, bob, { addresses })
-  bob.datagrams.handle('data', () => {})
+  bob.handle('data', () => {})
   world.moved.set('/ip4/0.0.0.0/udp/4001', home.bob)
   const opening = alice.datagrams.open(connection.link(alice), 'data')
   await world.clock.advance(1_000)
@@ -312,7 +312,7 @@ test('the guard decides on the type, both when a channel is opened and for each 
   ]
   await alice.datagrams.bind(home.alice)
   await bob.datagrams.bind(home.bob)
-  bob.datagrams.handle('data', () => {})
+  bob.handle('data', () => {})
   const forbidden = connect(world, alice, bob, { roles: ['silent'] })
   const refusal = assert.rejects(
     bob.datagrams.open(forbidden.link(bob), 'echo'),
@@ -328,7 +328,7 @@ test('the guard decides on the type, both when a channel is opened and for each 
   await asked
   await world.clock.advance(5_000)
   const accepted = Promise.withResolvers<Channel>()
-  bob.datagrams.handle('status-update', (channel) => accepted.resolve(channel))
+  bob.handle('status-update', (channel) => accepted.resolve(channel))
   const opening = alice.datagrams.open(connection.link(alice), 'status-update')
   await world.clock.advance(100)
   const [near, far] = await Promise.all([opening, accepted.promise])
@@ -341,7 +341,7 @@ test('the guard decides on the type, both when a channel is opened and for each 
 test('a peer has so many channels and no more, and they end with their session', async () => {
   const place = await scene()
   const { world, alice, bob, connection } = place
-  bob.datagrams.handle('data', () => {})
+  bob.handle('data', () => {})
   const opening = Array.from({ length: channelsOfPeerMax }, () =>
     alice.datagrams.open(connection.link(alice), 'data'),
   )

@@ -11,7 +11,7 @@ import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import type { DatagramHandlers, DatagramTransport } from '@myelin/transport'
 import { builtInMessageTypes } from '@myelin/wire'
 import { Datagrams } from '../src/datagrams/datagrams.ts'
-import type { DatagramLink } from '../src/datagrams/ports.ts'
+import type { DatagramChannel, DatagramLink } from '../src/datagrams/ports.ts'
 
 export interface Packet {
   readonly from: string
@@ -110,6 +110,8 @@ export class World {
 export interface Party {
   readonly keys: AgentKeys
   readonly datagrams: Datagrams
+  /** Sets the handler of the channels of a type. */
+  handle(type: string, handler: (channel: DatagramChannel) => void): void
   readonly log: SecurityLog
   readonly guard: Guard
 }
@@ -128,8 +130,10 @@ export function party(
   const log = new SecurityLog(clock, silentLogger)
   const { random = systemRandom, policy, rates, bytesMax } = options
   const guard = new Guard({ clock, log, policy, rates })
+  const handlers = new Map<string, (channel: DatagramChannel) => void>()
   const datagrams = new Datagrams(
     {
+      handlers,
       clock,
       random,
       logger: silentLogger,
@@ -140,7 +144,13 @@ export function party(
     },
     keys.agent,
   )
-  return { keys, datagrams, log, guard }
+  return {
+    keys,
+    datagrams,
+    log,
+    guard,
+    handle: (type, handler) => void handlers.set(type, handler),
+  }
 }
 
 export interface Exported {

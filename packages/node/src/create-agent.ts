@@ -3,19 +3,13 @@
 import { proxyOfUnknownCaller, silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
-import {
-  acceptContracts,
-  type FabricParts,
-  HolePorts,
-  HoleTransport,
-  Tunnels,
-} from '@myelin/fabric'
+import { acceptContracts, type FabricParts, Tunnels } from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { pollingVeto, transports } from '@myelin/transport'
 import { environmentOf, schemesOf } from './agent/agent-environment.ts'
-import { punchesHoles } from './agent/agent-nat.ts'
+import { prepareHoles } from './agent/agent-nat.ts'
 import { configurationOf, startOf } from './agent/agent-options.ts'
 import { agentDatagrams, agentTransports } from './agent/agent-transports.ts'
 import {
@@ -132,12 +126,7 @@ async function compose(
   })
   const { isolation } = options
   const datagrams = options.datagramTransport ?? agentDatagrams(settings.configuration, logger)
-  const holes = punchesHoles(creation)
-    ? {
-        ports: opened.use(new HolePorts(datagrams, () => agent.addresses)),
-        transport: new HoleTransport(),
-      }
-    : undefined
+  const holes = await prepareHoles(creation, datagrams)
   const own =
     isolation === undefined ? agentTransports({ ...creation, ...belongings, admits }) : undefined
   const openTransports = () => [
@@ -254,6 +243,7 @@ function fabricParts(
     isCamouflaged: configuration.htx.isRequired,
     sessionsMax,
     handshakesPendingMax,
+    openDatagrams: async (...parts) => new (await import('@myelin/fabric')).Datagrams(...parts),
     datagramBytesMax: configuration.udp.datagramBytesMax,
     pool: {
       ...pool,

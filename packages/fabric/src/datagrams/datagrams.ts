@@ -31,6 +31,7 @@ import { channelHeaderBytes, channelKind, idOf } from './frames.ts'
 import type { Group } from './group.ts'
 import type { GroupOwner } from './group-owner.ts'
 import { Groups, readWelcome } from './groups.ts'
+import { datagramCodec } from './lazy-datagrams.ts'
 import {
   addressesMax,
   challengeRate,
@@ -40,7 +41,13 @@ import {
   socketsMax,
 } from './limits.ts'
 import type { Route } from './paths.ts'
-import type { DatagramLink, DatagramsParts, GroupOptions } from './ports.ts'
+import type {
+  DatagramEndpoint,
+  DatagramLink,
+  DatagramsParts,
+  GroupOptions,
+  JoinGroupOptions,
+} from './ports.ts'
 import { isMulticastAddress, toldRoutes } from './told-routes.ts'
 
 const openerLabel = 'myelin datagrams of the opener'
@@ -53,12 +60,11 @@ interface Open {
   readonly link: DatagramLink
 }
 
-export class Datagrams {
+export class Datagrams implements DatagramEndpoint {
   readonly groups: Groups
   readonly #parts: DatagramsParts
   readonly #bytesMax: number
   readonly #sockets: DatagramSocket[] = []
-  readonly #handlers = new Map<string, (channel: Channel) => void>()
   /** Channels by the id under which this agent receives. */
   readonly #channels = new Map<bigint, Open>()
   readonly #countOf = new Map<AgentId, number>()
@@ -91,10 +97,6 @@ export class Datagrams {
     return this.#channels.size
   }
 
-  handles(address: string): boolean {
-    return this.#parts.transport?.handles(address) === true
-  }
-
   /** Opens a socket for channels. */
   async bind(address: string): Promise<void> {
     const { transport } = this.#parts
@@ -115,20 +117,10 @@ export class Datagrams {
     })
   }
 
-  handle(type: string, handler: (channel: Channel) => void): Disposable {
-    this.#codec(type)
-    if (this.#handlers.has(type)) {
-      const message = `channels for "${type}" have a handler already; dispose that handler first`
-      throw new FabricError('FABRIC_HANDLER_EXISTS', message, { kind: 'usage' })
-    }
-    this.#handlers.set(type, handler)
-    return { [Symbol.dispose]: () => void this.#handlers.delete(type) }
-  }
-
   /** Opens a channel over a session and finds an address at which the peer can be reached. */
   async open(link: DatagramLink, type: string, signal?: AbortSignal): Promise<Channel> {
     const { session } = link
-    const codec = this.#codec(type)
+    const codec = datagramCodec(this.#parts, type)
     const { agent } = session.peer
     if (this.#sockets.length === 0) throw noDatagrams()
     requireAllowed(link, type)
@@ -166,7 +158,7 @@ export class Datagrams {
   async joinGroup(
     link: DatagramLink,
     name: string,
-    { isListener = false, signal }: { isListener?: boolean; signal?: AbortSignal | undefined } = {},
+    { isListener = false, signal }: JoinGroupOptions = {},
   ): Promise<Group> {
     const enter = (answer: DatagramControl, payload: Uint8Array) =>
       this.groups.enter(link, name, answer.kind === 'welcome' ? answer : readWelcome(payload))
@@ -291,7 +283,7 @@ export class Datagrams {
     const { type } = theirs
     const { agent } = link.session.peer
     const verdict = link.gate.incoming(type, message.payload.length)
-    const handler = this.#handlers.get(type)
+    const handler = this.#parts.handlers.get(type)
     const codec = this.#parts.types.get(type)
     if (verdict !== 'allowed') this.#refuse(message, link, failureOfVerdict[verdict], type)
     else if (this.#isFullFor(agent)) this.#refuse(message, link, 'FABRIC_RATE_LIMITED', type)
@@ -378,13 +370,6 @@ export class Datagrams {
     const count = (this.#countOf.get(agent) ?? 0) + change
     if (count === 0) this.#countOf.delete(agent)
     else this.#countOf.set(agent, count)
-  }
-
-  #codec(type: string): MessageType {
-    const codec = this.#parts.types.get(type)
-    if (codec !== undefined) return codec
-    const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
-    throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
   }
 }
 

@@ -3,7 +3,7 @@
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { Gate, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { PlainSuite, Session } from '@myelin/session'
+import type { IncomingMessage, PlainSuite, Session } from '@myelin/session'
 import type { DatagramTransport } from '@myelin/transport'
 import type { MessageTypes } from '@myelin/wire'
 
@@ -23,12 +23,36 @@ export interface DatagramsParts {
   readonly types: MessageTypes
   /** Undefined if this agent has no datagrams. */
   readonly transport: DatagramTransport | undefined
+  /** The program's handlers of channels, by type. */
+  readonly handlers: ReadonlyMap<string, (channel: DatagramChannel) => void>
   /** Returns why a peer may not exchange datagrams with this agent. */
   readonly refusalOf?: (peer: AgentId) => string | undefined
   /** Size of the largest datagram to send and to accept, in bytes. */
   readonly bytesMax?: number | undefined
   /** The cipher of groups that this agent owns. The default is the faster one on this machine. */
   readonly suite?: PlainSuite | undefined
+}
+
+/** The sockets, channels and groups of one agent. */
+export interface DatagramEndpoint {
+  readonly addresses: readonly string[]
+  bind(address: string): Promise<void>
+  open(link: DatagramLink, type: string, signal?: AbortSignal): Promise<DatagramChannel>
+  createGroup(options: GroupOptions): Promise<OwnedGroup>
+  joinGroup(link: DatagramLink, name: string, options?: JoinGroupOptions): Promise<MulticastGroup>
+  /** Handles a control message of a session. */
+  message(message: IncomingMessage, link: DatagramLink): void
+  rightsChanged(): void
+  sessionEnded(link: DatagramLink): void
+  close(): Promise<void>
+}
+
+/** Loads the code for datagrams, and makes the endpoint. */
+export type OpenDatagrams = (parts: DatagramsParts, self: AgentId) => Promise<DatagramEndpoint>
+
+export interface JoinGroupOptions {
+  readonly isListener?: boolean
+  readonly signal?: AbortSignal | undefined
 }
 
 /** A payload that arrived over a datagram channel. */

@@ -1,7 +1,8 @@
 // Hole punching for an agent whose sessions may lead through others: in a mesh, or over libp2p.
 
 import { networkInterfaces } from 'node:os'
-import { type HolePorts, HolePunching, type HoleTransport, holesAddress } from '@myelin/fabric'
+import type { HolePorts, HolePunching, HoleTransport } from '@myelin/fabric'
+import type { DatagramTransport } from '@myelin/transport'
 import type { Creation } from './belongings.ts'
 import { defaultRouter } from './default-router.ts'
 
@@ -11,16 +12,24 @@ export interface Holes {
   readonly transport: HoleTransport
 }
 
-export function punchesHoles({ configuration, options }: Creation): boolean {
+/** Resolves with undefined for an agent that punches no holes. */
+export async function prepareHoles(
+  { configuration, options, opened, agent }: Creation,
+  datagrams: DatagramTransport,
+): Promise<Holes | undefined> {
   const { nat, mesh, libp2p, htx } = configuration
   const isHidden = htx.isRequired || options.isolation !== undefined
-  return nat.punchHoles && (mesh.isOn || libp2p.isOn) && !isHidden
+  if (!nat.punchHoles || !(mesh.isOn || libp2p.isOn) || isHidden) return undefined
+  const { HolePorts, HoleTransport } = await import('@myelin/fabric')
+  const ports = opened.use(new HolePorts(datagrams, () => agent().addresses))
+  return { ports, transport: new HoleTransport() }
 }
 
 export async function openAgentNat(creation: Creation, holes: Holes): Promise<HolePunching> {
   const { configuration, clock, random, logger } = creation
   const { fabric, security } = creation.agent()
   const { access } = security
+  const { HolePunching, holesAddress } = await import('@myelin/fabric')
   await fabric.listen(holesAddress)
   return new HolePunching({
     ...holes,
