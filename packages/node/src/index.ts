@@ -67,14 +67,13 @@ export { formatSettingValue, settingRows, settingsTable } from './configuration/
 export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'
 export type { SyntaxResult } from './configuration/config-syntax.ts'
 export {
-  type ConfigurationFile,
   type ConfigurationSources,
-  environmentName,
   type LoadedConfiguration,
   loadConfiguration,
 } from './configuration/configuration.ts'
 export { parseJson } from './configuration/json.ts'
 export { configureLogger } from './configuration/log-setup.ts'
+export { type ConfigurationFile, environmentName } from './configuration/merge.ts'
 export { parseToml } from './configuration/toml.ts'
 export { parseYaml } from './configuration/yaml.ts'
 export { type Control, connectControl } from './control/control-client.ts'
@@ -85,7 +84,7 @@ export { knownName } from './control/known-name.ts'
 export { PeerKeeper } from './control/peer-keeper.ts'
 export { coreOf } from './core.ts'
 export { createAgent, createAgentForOneCall, createAgentForTask } from './create-agent.ts'
-export { type Daemon, type DaemonOptions, startDaemon } from './daemon/daemon.ts'
+export type { Daemon, DaemonOptions } from './daemon/daemon.ts'
 export { firewallRules } from './daemon/firewall.ts'
 export { keepHeapRoomy } from './daemon/heap-room.ts'
 export { servePrivately } from './daemon/private-agent.ts'
@@ -116,6 +115,7 @@ export { PeerMemory } from './home/peer-memory.ts'
 export type { AgentMesh } from './mesh/agent-mesh.ts'
 export type { AnycastOptions } from './mesh/anycast.ts'
 export type { AgentResources } from './resources/agent-resources.ts'
+export { startDaemon } from './start-daemon.ts'
 export {
   type AgentWorkers,
   type AgentWorkersOptions,

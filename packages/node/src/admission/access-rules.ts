@@ -5,11 +5,11 @@ import { describeError } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { defaultRules, type Policy, type PolicyEngine, type Rules } from '@myelin/guard'
 import { describeFault } from '../configuration/config-faults.ts'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { readPolicyFile } from './policy-file.ts'
 
 /** The rules without a policy file. */
-export function rulesOf(configuration: Configuration, policy?: Policy): Rules {
+export function rulesOf(configuration: CoreConfiguration, policy?: Policy): Rules {
   const { rates, access, response } = configuration
   const { messagesPerSecond, burst, bytesPerSecond, bytesPerDay } = rates
   const { networkMessagesPerSecond } = rates
@@ -60,7 +60,7 @@ export async function engineOf(
 }
 
 /** A misspelt role would leave the real one open to all. */
-export function checkAttestedRoles({ certificates }: Configuration, policy: Policy): void {
+export function checkAttestedRoles({ certificates }: CoreConfiguration, policy: Policy): void {
   const unknown = unknownRole(certificates.attestedRoles, policy)
   if (unknown === undefined) return
   const message = `certificates.attestedRoles names "${unknown}", which the policy lacks; use one of ${Object.keys(policy).join(', ')}`

@@ -21,7 +21,7 @@ import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { splitPeer } from '@myelin/transport'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { fileState } from '../configuration/file-state.ts'
 import type { Home } from '../home/home.ts'
 import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
@@ -37,7 +37,7 @@ import { unmetRequirement } from './refusals.ts'
 import { isRemoval, keepRevokedAgents, removalReason } from './revoked-agents.ts'
 
 export interface AccessParts {
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
   /** Roles defined in code, instead of the default ones. */
   readonly policy: Policy | undefined
   /** A requirement of the home that this start cannot meet, so that no peer is admitted. */
@@ -57,6 +57,11 @@ export interface AccessParts {
   /** Returns the newest known record of an agent. */
   recordOf(agent: AgentId): PeerRecord | undefined
   vouch(agent: AgentId): PeerFacts['trusted']
+  /** Resolves with the settings of security that new rules would make void, in sentences. */
+  objectionsTo(
+    configuration: CoreConfiguration,
+    changed: { readonly policy: Policy | undefined; readonly rules: Rules },
+  ): Promise<readonly string[]>
 }
 
 const sampleMs = 1000
@@ -126,15 +131,12 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   })
   const adopt = (changed: Rules) => guard.replaceRules(changed)
   let current = configuration
-  const objections = async (rules: Rules) => {
-    const { objectionsToRules } = await import('../health/void-settings/void-settings.ts')
-    return await objectionsToRules(current, { policy, rules })
-  }
+  const objections = (rules: Rules) => parts.objectionsTo(current, { policy, rules })
   const reload =
     path === undefined
       ? undefined
       : watchPolicyFile({ path, base: () => base, checkMs, clock, logger, adopt, objections }, seen)
-  const rebase = async (changed: Configuration) => {
+  const rebase = async (changed: CoreConfiguration) => {
     current = changed
     base = rulesOf(changed, policy)
     if (path === undefined) return adopt(base)
@@ -166,7 +168,7 @@ function certificateRule({ configuration, certificates: { peers } }: AccessParts
 
 interface AccessState {
   end(): void
-  rebase(configuration: Configuration): Promise<void>
+  rebase(configuration: CoreConfiguration): Promise<void>
   settled(): Promise<void>
   keep(agent: AgentId): Promise<void>
   refresh(): void
@@ -309,7 +311,7 @@ export class AgentAccess {
    * Applies rates, networks and the response of another configuration, also to open sessions. A
    * policy file takes precedence.
    */
-  adopt(configuration: Configuration): Promise<void> {
+  adopt(configuration: CoreConfiguration): Promise<void> {
     return this.#state.rebase(configuration)
   }
 

@@ -4,10 +4,10 @@
 import type { Logger } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { Guard } from '@myelin/guard'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface AnonymousPathParts {
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
   readonly guard: Pick<Guard, 'rules'>
   /** Whether the program has given a `policyEngine`. */
   readonly hasOwnEngine: boolean

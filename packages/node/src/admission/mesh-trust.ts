@@ -13,7 +13,7 @@ import {
   type PeerRecord,
   type TrustStore,
 } from '@myelin/identity'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'
 import { meshKeyPath, openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
 import type { peerRoomOf } from './peer-room.ts'
@@ -34,7 +34,7 @@ type Room = ReturnType<typeof peerRoomOf>
 
 /** Returns undefined for an agent that ignores passes. Throws `NODE_MESH`. */
 export async function openMeshTrust(parts: {
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
   /** The key itself, instead of its file. */
   readonly text: string | undefined
   readonly home: Home

@@ -3,12 +3,12 @@
 
 import type { Fabric } from '@myelin/fabric'
 import type { AgentId, TrustStore } from '@myelin/identity'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface PeerRoomParts {
   readonly fabric: Pick<Fabric, 'isConnected' | 'isKept'>
   readonly trust: TrustStore
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
 }
 
 /** Members without a session of which a bounded view keeps the addresses, records and trust. */

@@ -19,6 +19,8 @@ import { peerRoomOf } from '../admission/peer-room.ts'
 import { openAgentAudit } from '../audit/agent-audit.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
+import type { Configuration } from '../configuration/config-settings.ts'
+import type { Configuration } from '../configuration/config-settings.ts'
 import { httpRules } from '../configuration/http-rules.ts'
 import { featureList } from '../features/feature-list.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
@@ -126,6 +128,11 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     unmet: creation.unmet,
     policy: options.policy,
     engine: options.policyEngine,
+    objectionsTo: async (current: Configuration, changed) =>
+      (await import('../health/void-settings/void-settings.ts')).objectionsToRules(
+        current,
+        changed,
+      ),
     recordOf: (id) => {
       const agent = creation.agent()
       return agent.fabric.known(id)?.record ?? agent.network.relay?.records.get(id)

@@ -72,7 +72,9 @@ export async function startAgent(parts: StartParts): Promise<void> {
   for (const peer of configuration.peers) learnAddress(agent.fabric, peer)
   if (AgentMesh !== undefined) {
     await agent.listen(tunnelAddress(agent.id))
-    const mesh = agent.use(new AgentMesh({ agent, offers, ...state }))
+    const mesh = agent.use(
+      new AgentMesh({ agent, offers, topicMemory: agent[topicRecords], ...state }),
+    )
     acceptMeshContracts(mesh, agent.types)
     agent.mesh = mesh
     tellLinks(named, agent.fabric.audience)

@@ -22,7 +22,7 @@ import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
 import { isLocked, tryLock } from '@myelin/storage'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { httpRules } from '../configuration/http-rules.ts'
 import {
   type AuditAnchors,
@@ -54,7 +54,7 @@ export interface AgentAuditParts extends AuditHost {
 export function auditFileOf({
   home,
   audit,
-}: Pick<Configuration, 'home'> & { readonly audit: Pick<Configuration['audit'], 'file'> }):
+}: Pick<CoreConfiguration, 'home'> & { readonly audit: Pick<CoreConfiguration['audit'], 'file'> }):
   | string
   | undefined {
   if (audit.file !== undefined) return resolve(audit.file)

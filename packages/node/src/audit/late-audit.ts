@@ -5,14 +5,14 @@ import type { Clock, Logger, Store, Timer } from '@myelin/base'
 import { backoffBoundMs } from '@myelin/base'
 import type { AuditLog, AuditRecord } from '@myelin/guard/audit'
 import type { Admission, Candidate } from '@myelin/session'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { AnchorState } from './anchor-state.ts'
 
 const againMs = 5000
 const againMsMax = 300_000
 
 export interface AuditHost {
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
   /** The store of the home. */
   readonly store: Store
   readonly clock: Clock

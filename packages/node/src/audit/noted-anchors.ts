@@ -4,14 +4,14 @@ import { existsSync } from 'node:fs'
 import { AuditDatabase, originName } from '@myelin/audit'
 import { fileStore } from '@myelin/base/system'
 import { merkleRoot, nodesOf, proveMerkleRange } from '@myelin/crypto'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { auditFileOf } from './agent-audit.ts'
 import { anchoredUrlsOf, continuedState, loadAnchorState } from './anchor-state.ts'
 
 /** With the size of the log. Undefined if there is none, and none was anchored. */
 export async function notedAnchors(
   home: string,
-  audit: Pick<Configuration['audit'], 'file' | 'rekorUrl'>,
+  audit: Pick<CoreConfiguration['audit'], 'file' | 'rekorUrl'>,
 ) {
   const file = auditFileOf({ home, audit })
   const store = fileStore(home)

@@ -15,7 +15,7 @@ import {
 import { type Credentials, credentialsOf } from '@myelin/session'
 import type { TlsIdentity, TlsPeer } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'
 import {
   type CertificateMaterial,
@@ -40,7 +40,7 @@ export interface OwnCertificate {
 }
 
 export interface CertificateParts {
-  readonly settings: Configuration['certificates']
+  readonly settings: CoreConfiguration['certificates']
   /** Takes precedence over the files in the settings. */
   readonly material: CertificateMaterial
   readonly home: Pick<Home, 'store' | 'keys'>

@@ -2,7 +2,7 @@
 
 import { NodeError } from '@myelin/feature'
 import { decodePemChain, pemProblem } from '@myelin/identity/x509'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { keyPairFault } from './key-pair.ts'
 import { nameOf, type PemPaths, type PemTexts } from './pem-files.ts'
 
@@ -23,7 +23,7 @@ type MaterialName = (typeof parts)[number]
 /** The files for what the program does not pass itself. */
 export function materialPaths(
   material: CertificateMaterial,
-  settings: Configuration['certificates'],
+  settings: CoreConfiguration['certificates'],
 ): PemPaths {
   const paths = new Map<string, string>()
   for (const name of parts) {

@@ -15,7 +15,7 @@ import {
 } from '@myelin/identity/x509'
 import type { Credentials, SessionErrorCode } from '@myelin/session'
 import type { TlsPeer } from '@myelin/transport'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface CertificateRefusal {
   readonly code: SessionErrorCode
@@ -30,7 +30,7 @@ export type CertificateJudgement =
 export interface PeerCertificateParts {
   readonly log: SecurityLog
   readonly clock: Clock
-  readonly settings: Pick<Configuration['certificates'], 'admission' | 'revocation'>
+  readonly settings: Pick<CoreConfiguration['certificates'], 'admission' | 'revocation'>
   knowsAuthority(): boolean
   /** Called with the path of each valid agent, and with each path that lacks only its lists. */
   readonly followLists: (path: VerifiedCertificate['path']) => void

@@ -6,7 +6,7 @@ import { describeError } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { decodeCertificate, decodePemChain, pemProblem } from '@myelin/identity/x509'
 import type { TlsIdentity } from '@myelin/transport'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { AgentCertificates } from './agent-certificates.ts'
 import { keyPairFault } from './key-pair.ts'
 import { isStapled } from './must-staple.ts'
@@ -26,7 +26,7 @@ export interface TlsFiles {
 
 /** Leaves out files whose content the program passes itself. */
 export interface TlsFileChoice {
-  readonly settings: Configuration['tls']
+  readonly settings: CoreConfiguration['tls']
   readonly hasIdentity: boolean
   readonly hasAuthorities: boolean
 }

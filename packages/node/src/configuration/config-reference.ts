@@ -2,8 +2,8 @@
 // derived from the declaration, so they cannot be out of date.
 
 import { expectation } from './config-values.ts'
-import { environmentName } from './configuration.ts'
 import { declaredSettings } from './declared-settings.ts'
+import { environmentName } from './merge.ts'
 
 export interface SettingRow {
   readonly path: string

@@ -1,27 +1,13 @@
 // All settings of an agent: its own, and those that its features declare.
 
-import {
-  type AnyFeature,
-  type Group,
-  group,
-  leavesOf,
-  type Relation,
-  type Setting,
-} from '@myelin/feature'
+import { type AnyFeature, type Group, group, leavesOf, type Setting } from '@myelin/feature'
 import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures, isBuiltIn } from '../features/feature-list.ts'
-import { type Configuration, ownRelations, ownSettings } from './config-settings.ts'
+import type { Configuration } from './config-settings.ts'
 import { checkValue } from './config-values.ts'
+import { ownRelations, ownSettings } from './core-settings.ts'
 import { fipsRelations } from './fips-rules.ts'
-
-export interface DeclaredSettings {
-  readonly root: Group
-  /** By path, in the order of the reference. */
-  readonly leaves: ReadonlyMap<string, Setting>
-  readonly relations: readonly Relation<Configuration>[]
-  /** Variables of the features that are no settings. */
-  readonly variables: readonly string[]
-}
+import type { DeclaredSettings } from './merge.ts'
 
 /** Options of `createAgent` that are no settings, so that no group can have their names. */
 export const codeOptions = [
@@ -44,16 +30,16 @@ export const codeOptions = [
   'trust',
 ] as const
 
-const known = new WeakMap<readonly AnyFeature[], DeclaredSettings>()
+const known = new WeakMap<readonly AnyFeature[], DeclaredSettings<Configuration>>()
 
 /** Throws `NODE_FEATURE` if a feature declares a group whose name is taken. */
-export function declaredSettings(features = builtInFeatures): DeclaredSettings {
+export function declaredSettings(features = builtInFeatures): DeclaredSettings<Configuration> {
   const declared = known.get(features) ?? declare(features)
   known.set(features, declared)
   return declared
 }
 
-function declare(features: readonly AnyFeature[]): DeclaredSettings {
+function declare(features: readonly AnyFeature[]): DeclaredSettings<Configuration> {
   const members: Record<string, Setting | Group> = { ...ownSettings }
   const isOption = (name: string) => codeOptions.some((option) => option === name)
   for (const feature of features)

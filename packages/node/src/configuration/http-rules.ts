@@ -6,11 +6,11 @@ import { getCACertificates } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { tlsSuites } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
-import type { Configuration, PartialConfiguration } from './config-settings.ts'
+import type { CoreConfiguration, PartialCoreConfiguration } from './core-settings.ts'
 import { followPassword } from './dial-options.ts'
 
-export function httpRules(configuration: Configuration | PartialConfiguration): HttpRules {
-  const own: PartialConfiguration['proxy'] = configuration.proxy
+export function httpRules(configuration: CoreConfiguration | PartialCoreConfiguration): HttpRules {
+  const own: PartialCoreConfiguration['proxy'] = configuration.proxy
   const { passwordFile, ...proxy } = { ...own }
   let followed: (() => string) | undefined
   const password =

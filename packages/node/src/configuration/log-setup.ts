@@ -3,7 +3,7 @@
 import { resolve } from 'node:path'
 import type { Logger, LogLevel } from '@myelin/base'
 import { createLogger, type LogSink, type LogStream, rotatingFile, streamSink } from '@myelin/logs'
-import type { Configuration } from './config-settings.ts'
+import type { CoreConfiguration } from './core-settings.ts'
 
 export interface LogStreams {
   /** Where the lines go if no file is configured. Commands that print results use stderr. */
@@ -22,7 +22,7 @@ export interface ConfiguredLogger extends Disposable {
 }
 
 export function configureLogger(
-  { log }: Pick<Configuration, 'log'>,
+  { log }: Pick<CoreConfiguration, 'log'>,
   streams: LogStreams,
 ): ConfiguredLogger {
   const sink = sinkOf(log, streams)
@@ -37,7 +37,7 @@ export function configureLogger(
 }
 
 function sinkOf(
-  { file, maxBytes, maxFiles }: Configuration['log'],
+  { file, maxBytes, maxFiles }: CoreConfiguration['log'],
   { stdout, stderr, environment }: LogStreams,
 ): LogSink {
   if (file === undefined) return streamSink(stdout, environment)

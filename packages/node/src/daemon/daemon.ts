@@ -23,7 +23,6 @@ import type { ReloadOutcome } from '../control/control-results.ts'
 import { type ControlServer, daemonRuns, serveControl } from '../control/control-server.ts'
 import { PeerKeeper } from '../control/peer-keeper.ts'
 import { coreOf, settingEffects } from '../core.ts'
-import { createAgent } from '../create-agent.ts'
 import { type Door, openDoor } from '../door/serve-door.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
@@ -94,8 +93,11 @@ const daemonRules: OptionRules<DaemonOptions> = {
   logFile: is.text,
 }
 
-/** Starts the agent. Resolves when it listens. Throws `NODE_DAEMON_RUNS` if one is running in this home. */
-export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
+/** `createAgent` makes the agent, unless the options name another function. */
+export async function runDaemon(
+  options: DaemonOptions,
+  createAgent: NonNullable<DaemonOptions['create']>,
+): Promise<Daemon> {
   checkOptions('startDaemon', options, daemonRules)
   const { configuration, home, passphrase, logger } = options
   const { clock = systemClock, random = systemRandom } = options
@@ -122,7 +124,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
   let metrics: MetricsServer | undefined
   const started = Promise.withResolvers<void>()
   const shared = { passphrase, clock, random, logger }
-  const startInside = (inner: InnerDaemon) => startDaemon({ ...shared, ...inner } as DaemonOptions)
+  const startInside = (inner: InnerDaemon) =>
+    runDaemon({ ...shared, ...inner } as DaemonOptions, createAgent)
   const own: OwnDaemon = { home, started: started.promise, startInside }
   const door = openDoor(agent, { logger })
   try {

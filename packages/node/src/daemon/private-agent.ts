@@ -18,7 +18,8 @@ import type { Configuration } from '../configuration/config-settings.ts'
 import { handlerPatienceMs } from '../control/limits.ts'
 import { createAgent } from '../create-agent.ts'
 import { openDoor } from '../door/serve-door.ts'
-import { answerUsualTypes, type Daemon, type DaemonOptions, startDaemon } from './daemon.ts'
+import { startDaemon } from '../start-daemon.ts'
+import { answerUsualTypes, type Daemon, type DaemonOptions } from './daemon.ts'
 
 /** Time for another process to start the agent on a busy machine, or to finish its open work. */
 const turn = { attemptsMax: 300, pauseMs: 100 }

@@ -3,7 +3,7 @@
 // first message, and the pool closes it when it is no longer needed.
 
 import { type Clock, choreClock, type Logger, type Random } from '@myelin/base'
-import type { PublicationHandler } from '@myelin/fabric'
+import type { PublicationHandler, TopicMemory } from '@myelin/fabric'
 import {
   type BroadcastOutcome,
   type Handler,
@@ -28,9 +28,8 @@ import {
   topicId,
 } from '@myelin/mesh'
 import { isLiving } from '@myelin/mesh/basics'
-import type { Configuration } from '../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { explicitValue } from '../configuration/defaults.ts'
-import type { AgentCore } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { Anycast, type AnycastOptions } from './anycast.ts'
@@ -40,6 +39,7 @@ import { type AnyMembership, MemberLink } from './member-link.ts'
 import { type MeshFindOptions, searchOf } from './member-search.ts'
 import type { MeshSubscribeOptions } from './mesh-gossip.ts'
 import { MeshGossip } from './mesh-gossip.ts'
+import type { MeshHost } from './mesh-host.ts'
 import { readMesh } from './mesh-metrics.ts'
 import { MeshPapers } from './mesh-papers.ts'
 import { MeshRecords } from './mesh-records.ts'
@@ -49,9 +49,11 @@ import { prefixAddresses } from './prefix-addresses.ts'
 import { boundedTopicMembers, fullTopicMembers, type TopicMembers } from './topic-members.ts'
 
 export interface AgentMeshParts {
-  readonly agent: AgentCore
-  readonly configuration: Configuration
+  readonly agent: MeshHost
+  readonly configuration: CoreConfiguration
   readonly home: Home
+  /** What the agent knows of its peers' topics. */
+  readonly topicMemory: TopicMemory
   /** What the features of the agent do for other members. */
   readonly offers: Partial<Omit<RelayOffer, 'run'>>
   readonly clock: Clock
@@ -121,7 +123,14 @@ export class AgentMesh implements AsyncDisposable {
     this.#records = new MeshRecords({ ...common, fetching: (id) => papers.fetching(id) })
     const papers: MeshPapers = new MeshPapers({ ...common, records: this.#records })
     this.#papers = papers
-    this.#gossip = new MeshGossip({ ...common, members, papers, isSilent, options: gossipOptions })
+    this.#gossip = new MeshGossip({
+      ...common,
+      topicMemory: parts.topicMemory,
+      members,
+      papers,
+      isSilent,
+      options: gossipOptions,
+    })
     const timeoutMs = explicitValue(configuration.request, 'timeoutMs')
     this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, members })
     this.#open.defer(() => membership.close())

@@ -20,9 +20,9 @@ import {
 } from '@myelin/mesh'
 import { isLiving } from '@myelin/mesh/basics'
 import { tunnelTarget } from '@myelin/transport'
-import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { Forwarding } from './forwarding.ts'
+import type { MeshHost } from './mesh-host.ts'
 
 /** The members between which connections are chosen. */
 export interface MemberList {
@@ -49,9 +49,9 @@ export interface AgentTopology extends Disposable {
 }
 
 export interface AgentTopologyParts {
-  readonly agent: AgentCore
+  readonly agent: MeshHost
   readonly mesh: MemberList
-  readonly configuration: Configuration
+  readonly configuration: CoreConfiguration
   readonly clock: Clock
   /** True if an agent would accept a session with this one. */
   canCall(id: AgentId): boolean
@@ -135,14 +135,14 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
 }
 
 /** The position of this agent, according to its settings. */
-export function ownPosition({ mesh }: Configuration): Position | undefined {
+export function ownPosition({ mesh }: CoreConfiguration): Position | undefined {
   if (mesh.position === undefined) return undefined
   const [latitude = 0, longitude = 0] = mesh.position.split(',').map(Number)
   return { latitude, longitude }
 }
 
 /** By now, a member that was reached through others may have announced an address of its own. */
-export function takeShortCut(agent: AgentCore, id: AgentId): void {
+export function takeShortCut(agent: MeshHost, id: AgentId): void {
   const session = agent.fabric.peers().find((peer) => peer.agent === id)
   if (session?.transport !== tunnelTransportName || session.direction === 'in') return
   const direct = (agent.fabric.known(id)?.addresses ?? []).filter(
@@ -157,6 +157,6 @@ export function isHidden({ addresses }: Pick<Member, 'addresses'>): boolean {
   return addresses.every((address) => tunnelTarget(address).ok)
 }
 
-function canReach(agent: AgentCore, id: AgentId): boolean {
+function canReach(agent: MeshHost, id: AgentId): boolean {
   return agent.fabric.isConnected(id) || (agent.fabric.known(id)?.addresses.length ?? 0) > 0
 }

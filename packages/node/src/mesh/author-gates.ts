@@ -6,7 +6,7 @@ import type { AboutHandler, Deliverable } from '@myelin/fabric'
 import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { Delivery } from '@myelin/mesh'
-import type { AgentCore } from '../core.ts'
+import type { MeshHost } from './mesh-host.ts'
 import type { MeshPapers } from './mesh-papers.ts'
 
 /** Refusals that a record or certificate can reverse. */
@@ -14,10 +14,10 @@ const isMendable = (reason: string): boolean =>
   reason === 'not_trusted' || reason === 'certificate_missing' || isLapse(reason)
 
 export class AuthorGates {
-  readonly #agent: AgentCore
+  readonly #agent: MeshHost
   readonly #papers: Pick<MeshPapers, 'fetch'>
 
-  constructor(agent: AgentCore, papers: Pick<MeshPapers, 'fetch'>) {
+  constructor(agent: MeshHost, papers: Pick<MeshPapers, 'fetch'>) {
     this.#agent = agent
     this.#papers = papers
   }

@@ -6,8 +6,8 @@
 import type { Fabric } from '@myelin/fabric'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import { type Credentials, decodeCredentials } from '@myelin/session'
-import type { AgentCore } from '../core.ts'
 import { registerBytes } from './byte-types.ts'
+import type { MeshHost } from './mesh-host.ts'
 import { answerAbout, type Fetching } from './paper-sources.ts'
 
 /**
@@ -22,7 +22,7 @@ type Asker = Pick<Fabric, 'types' | 'request'>
 
 /** Answers the question, until disposed. */
 export function serveCertificates(
-  agent: Pick<AgentCore, 'security' | 'fabric'>,
+  agent: Pick<MeshHost, 'security' | 'fabric'>,
   type: CertificateQuestion,
   fetching?: Fetching,
 ): Disposable {

@@ -7,12 +7,12 @@ import { allows } from '@myelin/guard'
 import type { AgentId, TrustChange } from '@myelin/identity'
 import type { BoundedMembership, Membership, MembershipParts } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
-import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
+import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'
 import { registerBytes } from './byte-types.ts'
 import { LossySender } from './lossy-sender.ts'
 import { MemberRecall } from './member-recall.ts'
+import type { MeshHost } from './mesh-host.ts'
 import { Silence } from './silence.ts'
 
 export type AnyMembership = Membership | BoundedMembership
@@ -20,8 +20,8 @@ export type AnyMembership = Membership | BoundedMembership
 type Message = Received<Uint8Array>
 
 export interface MemberLinkParts {
-  readonly agent: AgentCore
-  readonly configuration: Configuration
+  readonly agent: MeshHost
+  readonly configuration: CoreConfiguration
   readonly home: Home
   readonly clock: Clock
   readonly logger: Logger

@@ -4,6 +4,7 @@
 
 import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
+import type { TopicMemory } from '@myelin/fabric'
 import {
   FabricError,
   type GapListener,
@@ -36,7 +37,6 @@ import {
   topicId,
   type Verdict,
 } from '@myelin/mesh'
-import { type AgentCore, topicRecords } from '../core.ts'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
 import { registerBytes } from './byte-types.ts'
@@ -50,13 +50,15 @@ import {
 } from './gossip-numbers.ts'
 import { validatorOf } from './gossip-validation.ts'
 import { LossySender } from './lossy-sender.ts'
+import type { MeshHost } from './mesh-host.ts'
 import type { MeshPapers } from './mesh-papers.ts'
 import { peerNetworkOf } from './peer-network.ts'
 import type { TopicMembers } from './topic-members.ts'
 
 export interface MeshGossipParts {
-  readonly agent: AgentCore
+  readonly agent: MeshHost
   readonly home: Home
+  readonly topicMemory: TopicMemory
   readonly clock: Clock
   readonly random: Random
   readonly options: GossipOptions
@@ -118,7 +120,7 @@ export class MeshGossip implements Disposable {
     this.#gaps = new GossipGaps({
       clock,
       gaps: agent.fabric.internals.works.gaps,
-      memory: agent[topicRecords],
+      memory: parts.topicMemory,
       ask: (to, position) =>
         sender.send(to, encodePositionMessage({ ...position, kind: 'question' })),
     })

@@ -5,8 +5,8 @@ import { type Clock, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
 import type { Credentials } from '@myelin/session'
-import type { AgentCore } from '../core.ts'
 import { askForCertificate, serveCertificates } from './certificate-question.ts'
+import type { MeshHost } from './mesh-host.ts'
 import type { MeshRecords } from './mesh-records.ts'
 import type { PaperSources } from './paper-sources.ts'
 
@@ -17,7 +17,7 @@ const roundMs = 300_000
 const rememberedMax = 4096
 
 export interface MeshPapersParts {
-  readonly agent: AgentCore
+  readonly agent: MeshHost
   readonly clock: Clock
   readonly membership: Pick<Membership, 'members'>
   readonly sources: PaperSources

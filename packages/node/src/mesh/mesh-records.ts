@@ -4,15 +4,15 @@
 
 import { type AgentId, decodePeerRecord, type PeerRecord, publicKeyOf } from '@myelin/identity'
 import type { Membership } from '@myelin/mesh'
-import type { AgentCore } from '../core.ts'
 import { registerBytes } from './byte-types.ts'
+import type { MeshHost } from './mesh-host.ts'
 import { answerAbout, type Fetching, type PaperSources } from './paper-sources.ts'
 
 const typeName = 'mesh-record'
 const answerMs = 5_000
 
 export interface MeshRecordsParts {
-  readonly agent: AgentCore
+  readonly agent: MeshHost
   readonly membership: Pick<Membership, 'member'>
   readonly sources: PaperSources
   readonly fetching: Fetching
@@ -20,7 +20,7 @@ export interface MeshRecordsParts {
 
 export class MeshRecords implements Disposable {
   readonly #parts: MeshRecordsParts
-  readonly #agent: AgentCore
+  readonly #agent: MeshHost
   readonly #handling: Disposable
 
   constructor(parts: MeshRecordsParts) {

@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { NodeError } from '@myelin/feature'
 import type { ConfigurationFault } from '../configuration/config-faults.ts'
-import { type ConfigurationFile, mergeConfiguration } from '../configuration/configuration.ts'
+import { mergeConfiguration } from '../configuration/configuration.ts'
+import type { ConfigurationFile } from '../configuration/merge.ts'
 import { withSettings } from '../configuration/setting-paths.ts'
 import {
   homeOfFile,

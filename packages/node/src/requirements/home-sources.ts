@@ -2,11 +2,8 @@
 
 import { basename } from 'node:path'
 import type { ConfigurationFault } from '../configuration/config-faults.ts'
-import {
-  type ConfigurationFile,
-  type ConfigurationSources,
-  mergeConfiguration,
-} from '../configuration/configuration.ts'
+import { type ConfigurationSources, mergeConfiguration } from '../configuration/configuration.ts'
+import type { ConfigurationFile } from '../configuration/merge.ts'
 import { HomeRequirements } from './home-requirements.ts'
 import { homeOfFile, sourceOfFile } from './own-files.ts'
 import { type FileSource, isOwnHome, realPathOf } from './settings-record.ts'

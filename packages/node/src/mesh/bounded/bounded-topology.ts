@@ -4,11 +4,11 @@
 import { tunnelTransportName } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { type BoundedMembership, prefixTable, type Route } from '@myelin/mesh'
-import type { AgentCore } from '../../core.ts'
 import { type AgentTopology, isHidden, type MemberList, takeShortCut } from '../agent-topology.ts'
+import type { MeshHost } from '../mesh-host.ts'
 
 export function boundedTopology(
-  agent: AgentCore,
+  agent: MeshHost,
   mesh: MemberList,
   membership: BoundedMembership,
 ): AgentTopology {

@@ -17,15 +17,15 @@ import {
   topicKey,
 } from '@myelin/mesh'
 import { tunnelTarget } from '@myelin/transport'
-import type { Configuration } from '../../configuration/config-settings.ts'
-import type { AgentCore } from '../../core.ts'
+import type { CoreConfiguration } from '../../configuration/core-settings.ts'
+import type { MeshHost } from '../mesh-host.ts'
 import { MeshNames } from './mesh-names.ts'
 import { isTranslated, routingModeOf } from './reachability.ts'
 import { spreadRevocations } from './revocations.ts'
 
 export interface BoundedViewParts extends Pick<BoundedParts, 'ended' | 'searched' | 'topicPeers'> {
-  readonly agent: AgentCore
-  readonly configuration: Configuration
+  readonly agent: MeshHost
+  readonly configuration: CoreConfiguration
   readonly clock: Clock
   readonly random: Random
   /** What both kinds of membership need. */

@@ -5,12 +5,12 @@ import { proxyOfUnknownCaller } from '@myelin/base'
 import type { Presence } from '@myelin/mesh'
 import type { Session } from '@myelin/session'
 import { tunnelTarget } from '@myelin/transport'
-import type { Configuration } from '../../configuration/config-settings.ts'
+import type { CoreConfiguration } from '../../configuration/core-settings.ts'
 
 export function routingModeOf(
-  { mesh, announce }: Configuration,
+  { mesh, announce }: CoreConfiguration,
   addresses: readonly string[],
-): Configuration['mesh']['routing'] {
+): CoreConfiguration['mesh']['routing'] {
   if (mesh.routing !== 'auto') return mesh.routing
   if (announce.length > 0) return 'server'
   return addresses.some(isDirect) ? 'auto' : 'client'

@@ -4,12 +4,12 @@ import type { Clock } from '@myelin/base'
 import type { Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { RevocationSpread } from '@myelin/mesh'
-import type { AgentCore } from '../../core.ts'
 import { registerBytes } from '../byte-types.ts'
 import { LossySender } from '../lossy-sender.ts'
+import type { MeshHost } from '../mesh-host.ts'
 
 export interface RevocationParts {
-  readonly agent: AgentCore
+  readonly agent: MeshHost
   readonly clock: Clock
   neighbours(): readonly AgentId[]
 }

@@ -1,0 +1,21 @@
+// What the mesh needs of its agent.
+
+import type { Metrics } from '@myelin/base'
+import type { Fabric } from '@myelin/fabric'
+import type { SecurityLog } from '@myelin/guard'
+import type { PeerRecord } from '@myelin/identity'
+import type { AgentAccess } from '../admission/agent-access.ts'
+import type { AgentCertificates } from '../certificates/agent-certificates.ts'
+import type { PeerMemory } from '../home/peer-memory.ts'
+
+export interface MeshHost {
+  readonly fabric: Fabric
+  readonly security: {
+    readonly access: AgentAccess
+    readonly certificates: AgentCertificates
+    readonly log: SecurityLog
+    record(): PeerRecord
+  }
+  readonly metrics: Metrics
+  readonly peerMemory: PeerMemory
+}
