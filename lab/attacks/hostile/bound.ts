@@ -2,6 +2,7 @@
 // of each kind costs beside its bytes. The costs were measured with lab/attacks/hostile/main.ts and rounded up.
 
 import { messageCreditBytes } from '@myelin/wire'
+import * as connections from '../../../packages/fabric/src/connections/limits.ts'
 import * as datagrams from '../../../packages/fabric/src/datagrams/limits.ts'
 import * as doors from '../../../packages/fabric/src/limits.ts'
 import * as identities from '../../../packages/identity/src/limits.ts'
@@ -58,7 +59,7 @@ export interface Limits {
 }
 
 export const defaultLimits: Limits = {
-  handshakesPendingMax: doors.handshakesPendingMax,
+  handshakesPendingMax: connections.handshakesPendingMax,
   windowBytes: sessions.dataWindowBytes,
   messageBytesMax: sessions.messageBytesMax,
 }
@@ -67,7 +68,7 @@ export const defaultLimits: Limits = {
 export function strangersBytesMax({ handshakesPendingMax }: Limits): number {
   // The buffer of a message that comes in pieces doubles, and its last half is garbage for a while.
   const pending = handshakesPendingMax * (costs.handshake + 2 * sessions.handshakeBytesMax)
-  const silent = doors.connectionsSilentMax * (costs.connection + 2 * sessions.helloBytesMax)
+  const silent = connections.connectionsSilentMax * (costs.connection + 2 * sessions.helloBytesMax)
   const leaving = (sessions.refusedLingeringMax + sessions.endedLingeringMax) * costs.connection
   const records = identities.verifiedRecordsMax * costs.digest
   return pending + silent + leaving + sessions.noncesRemembered * costs.nonce + records
@@ -129,7 +130,7 @@ export function peerBytesMax(limits: Limits, over?: Attack['over']): number {
   // What waits for the rate limits may keep twice its size, and the sessions that it came in.
   const paced = 2 * (running + held) + doors.pacedSessionsMax * costs.session
   const own = paced + running + held + written + tickets + deliveryBytesMax() + channels
-  return doors.sessionsOfPeerMax * session + own
+  return connections.sessionsOfPeerMax * session + own
 }
 
 /** What an attack may add to the memory of the process. */

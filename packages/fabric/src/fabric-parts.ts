@@ -19,6 +19,7 @@ import type { CircuitOptions } from './connections/circuit-breaker.ts'
 import { type CloseOptions, closeLinks } from './connections/closing.ts'
 import { Connections } from './connections/connections.ts'
 import { Hiding } from './connections/hiding.ts'
+import { handshakesPendingMax, sessionsMax } from './connections/limits.ts'
 import type { PoolOptions } from './connections/pool.ts'
 import { Reception } from './connections/reception.ts'
 import { Targets } from './connections/targets.ts'
@@ -29,7 +30,7 @@ import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.t
 import { Drain } from './drain.ts'
 import type { FabricError } from './errors.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
-import * as limits from './limits.ts'
+import { requestTimeoutMs } from './limits.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'
 import { CircuitPath } from './messages/circuit-path.ts'
 import { Dispatcher } from './messages/dispatcher.ts'
@@ -221,8 +222,8 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
     links: connections.links,
     openings: connections.openings,
     closing,
-    sessionsMax: parts.sessionsMax ?? limits.sessionsMax,
-    handshakesPendingMax: parts.handshakesPendingMax ?? limits.handshakesPendingMax,
+    sessionsMax: parts.sessionsMax ?? sessionsMax,
+    handshakesPendingMax: parts.handshakesPendingMax ?? handshakesPendingMax,
     adoption: (startedMs) => connections.adoption(startedMs),
   })
   const circuitPath = new CircuitPath({

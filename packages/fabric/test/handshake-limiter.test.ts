@@ -8,7 +8,7 @@ import {
   greetingsOfQuietAddressMax,
   greetingsPerSecondMax,
   greetingsReservedPerSecond,
-} from '../src/limits.ts'
+} from '../src/connections/limits.ts'
 
 verifies('R067')
 

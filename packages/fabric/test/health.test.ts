@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Session } from '@myelin/session'
 import { Health } from '../src/connections/health.ts'
-import { healthMissesMax } from '../src/limits.ts'
+import { healthMissesMax } from '../src/connections/limits.ts'
 
 /** Its pings get no answer. */
 function receiving(isPadded: boolean) {

@@ -4,8 +4,8 @@
 
 import { type Clock, proxyOfUnknownCaller } from '@myelin/base'
 import type { Session } from '@myelin/session'
-import { abandonedMs, abandonedTrips, silentGraceMs } from '../limits.ts'
 import { isFixed, needsRoaming } from './fixed-connections.ts'
+import { abandonedMs, abandonedTrips, silentGraceMs } from './limits.ts'
 import type { Link } from './links.ts'
 import { placeOf } from './places.ts'
 

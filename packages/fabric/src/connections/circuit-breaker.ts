@@ -3,7 +3,7 @@
 // timeout. Then one attempt is allowed: success closes the circuit, failure opens it again. Pure:
 // the time is passed to each call.
 
-import { circuitFailuresMax, circuitOpenMs } from '../limits.ts'
+import { circuitFailuresMax, circuitOpenMs } from './limits.ts'
 
 /** `closed`: attempts are allowed. `open`: none is. `half-open`: one attempt decides. */
 export type CircuitState = 'closed' | 'open' | 'half-open'

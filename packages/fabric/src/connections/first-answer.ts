@@ -4,7 +4,7 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import type { ByteStream } from '@myelin/transport'
-import { dialHeadStartMs } from '../limits.ts'
+import { dialHeadStartMs } from './limits.ts'
 
 export interface Answer {
   readonly address: string

@@ -4,8 +4,8 @@ import { type Clock, emptyBytes, sleep, type Timer } from '@myelin/base'
 import { setProgressTimer } from '@myelin/base/progress'
 import type { SessionError } from '@myelin/session'
 import { handoverTypeName } from '@myelin/wire'
-import { handoverUnhealthyMs, unhealthyRedialMs } from '../limits.ts'
 import type { HealthFault } from './health.ts'
+import { handoverUnhealthyMs, unhealthyRedialMs } from './limits.ts'
 import type { Link } from './links.ts'
 
 /**

@@ -16,7 +16,7 @@ import {
   greetingsPerSecondMax,
   greetingsReservedPerSecond,
   quietAddressesMax,
-} from '../limits.ts'
+} from './limits.ts'
 
 export interface HandshakeLimiterOptions {
   readonly clock: Clock

@@ -9,7 +9,7 @@ import {
   healthRoundTripMsMax,
   healthSamplesMin,
   healthStalledBytesMax,
-} from '../limits.ts'
+} from './limits.ts'
 
 /**
  * `unresponsive`: pings have no answer. `slow`: round trips take too long. `stalled`: the peer

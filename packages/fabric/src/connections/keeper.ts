@@ -14,7 +14,7 @@ import {
 } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
-import { connectAttemptMs, hiddenAttemptMs, keptPeersMax, stableSessionMs } from '../limits.ts'
+import { connectAttemptMs, hiddenAttemptMs, keptPeersMax, stableSessionMs } from './limits.ts'
 import type { PeerEvent } from './peer-info.ts'
 
 /** Options of `keep`. */

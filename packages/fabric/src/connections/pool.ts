@@ -8,8 +8,8 @@
 import { type Clock, type Timer, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { FabricError } from '../errors.ts'
-import * as limits from '../limits.ts'
 import { Health, type HealthFault } from './health.ts'
+import * as limits from './limits.ts'
 import type { Link, Links } from './links.ts'
 
 /** Settings of the session pool (docs/concepts/connections.md). */

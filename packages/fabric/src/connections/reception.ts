@@ -13,9 +13,9 @@ import {
   type SessionHandlers,
 } from '@myelin/session'
 import type { ByteStream, Listener, StreamTransport } from '@myelin/transport'
-import * as limits from '../limits.ts'
 import { needsRoaming } from './fixed-connections.ts'
 import { type HandshakeCounts, HandshakeLimiter } from './handshake-limiter.ts'
+import * as limits from './limits.ts'
 import type { Links } from './links.ts'
 
 export interface ReceptionParts {

@@ -10,10 +10,10 @@ import {
   type StreamTransport,
   tunnelTarget,
 } from '@myelin/transport'
-import { directHeadStartMs } from '../limits.ts'
 import { dialError, type Failure } from './dial-error.ts'
 import { firstAnswer } from './first-answer.ts'
 import { needsRoaming } from './fixed-connections.ts'
+import { directHeadStartMs } from './limits.ts'
 
 interface Destination {
   readonly agent: AgentId

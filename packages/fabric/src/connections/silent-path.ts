@@ -2,9 +2,9 @@
 // outage or a busy peer, so the session ends only if its peer answers in a new one and not in it.
 
 import type { Clock } from '@myelin/base'
-import { silentGraceMs } from '../limits.ts'
 import { tunnelTransportName } from './detours.ts'
 import { isFixed } from './fixed-connections.ts'
+import { silentGraceMs } from './limits.ts'
 import type { Link } from './links.ts'
 import { isNearAddress } from './near-address.ts'
 

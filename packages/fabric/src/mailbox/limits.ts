@@ -127,3 +127,12 @@ assertLimits(2 ** receiptProofHashesMax >= receiptsSignedMax, 'a proof reaches f
 
 /** The latest mails whose trace contexts are kept. An older one is delivered without its context. */
 export const mailTracesMax = 4096
+
+/**
+ * How long a relay or broker has to accept mail before the next one is tried, and how long it then
+ * comes last.
+ */
+export const keeperPatienceMs = 5000
+export const keeperSlowMs = 60_000
+/** How often readers of a group or a retained topic get a message before it is a dead letter. */
+export const readAttemptsMax = 5

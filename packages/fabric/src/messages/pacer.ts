@@ -5,8 +5,9 @@ import { BoundedQueue, type Clock, type Timer } from '@myelin/base'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
+import { pacedLookMs } from '../connections/limits.ts'
 import type { Link } from '../connections/links.ts'
-import { pacedLookMs, pacedRequestMsMax, pacedSessionsMax } from '../limits.ts'
+import { pacedRequestMsMax, pacedSessionsMax } from '../limits.ts'
 import type { HeldMax } from './running-handlers.ts'
 
 export interface PacerParts {

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import type { Drain } from '../drain.ts'
 import { FabricError } from '../errors.ts'
-import { readAttemptsMax } from '../limits.ts'
+import { readAttemptsMax } from '../mailbox/limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
 import { checkedAttempts, Reader } from './reader.ts'
 

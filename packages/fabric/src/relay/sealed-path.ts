@@ -14,7 +14,7 @@ import {
 } from '@myelin/identity'
 import { mailTypeName } from '@myelin/wire'
 import { messageLimitOf } from '../connections/message-limit.ts'
-import { keeperPatienceMs, keeperSlowMs } from '../limits.ts'
+import { keeperPatienceMs, keeperSlowMs } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import { isTooLargeForPath } from '../mailbox/path-faults.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
