@@ -61,7 +61,7 @@ const subjects: readonly Subject[] = [
     name: 'vault',
     source: { conda: 'vault' },
     program: 'vault',
-    tests: ['integrations/keystore/test/real-vault.e2e.test.ts'],
+    tests: ['packages/keystore/test/real-vault.e2e.test.ts'],
   },
 ]
 

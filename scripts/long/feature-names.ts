@@ -52,10 +52,10 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'features/threshold': ['threshold', command('ca', 'approve', 'members', 'replicate', 'reshare')],
   'features/topics': [word('retain(?:ed)?'), command('topic'), '\\btopics: [{tf]'],
   'features/vault': ['vault'],
-  'integrations/attestation': ['attest', 'evidence'],
-  'integrations/bbs': ['bbs', 'anonymous'],
+  'packages/attestation': ['attest', 'evidence'],
+  'packages/bbs': ['bbs', 'anonymous'],
   'integrations/engines': ['engine', 'nats', 'redis', 'etcd'],
-  'integrations/keystore': ['keystore', 'pkcs11', 'tpm', 'transit', 'provider'],
+  'packages/keystore': ['keystore', 'pkcs11', 'tpm', 'transit', 'provider'],
   'integrations/libp2p': ['libp2p', word('dht')],
   'packages/browser': ['/browser', 'myelin[/_]embed', '\\bembed\\b'],
 }

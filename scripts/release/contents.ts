@@ -4,12 +4,12 @@
 /** Modules that run as threads. They lie beside the module that starts them, so all files of a bundle are in one folder. */
 export const threads: Readonly<Record<string, string>> = {
   'audit-thread': 'packages/audit/src/audit-thread.ts',
-  'bbs-thread': 'integrations/bbs/src/bbs-thread.ts',
+  'bbs-thread': 'packages/bbs/src/bbs-thread.ts',
   'ckks-thread': 'features/inference/src/ckks-thread.ts',
   'mix-thread': 'features/mix/src/feature/mix-thread.ts',
   'model-thread': 'features/learning/src/own-model/model-thread.ts',
   'score-thread': 'features/scores/src/proving/score-thread.ts',
-  'token-thread': 'integrations/keystore/src/pkcs11/token-thread.ts',
+  'token-thread': 'packages/keystore/src/pkcs11/token-thread.ts',
   'verify-thread': 'packages/node/src/backup/verify-thread.ts',
   worker: 'packages/node/src/workers/worker.ts',
 }

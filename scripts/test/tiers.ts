@@ -32,7 +32,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   histories: 'lab/histories/test/histories.sim.test.ts',
   htx: 'features/htx/test/agents/htx.e2e.test.ts',
   'htx-sites': 'features/htx/test/sites/browser-socket.e2e.test.ts',
-  keys: 'integrations/keystore/test/vault.e2e.test.ts',
+  keys: 'packages/keystore/test/vault.e2e.test.ts',
   libp2p: 'integrations/libp2p/test/p2p-node.e2e.test.ts',
   lies: 'lab/test/misbehaviour.e2e.test.ts',
   mail: 'packages/node/test/relay/relay.e2e.test.ts',

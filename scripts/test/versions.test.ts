@@ -21,6 +21,6 @@ test('each program in Go or Rust is built with a version of the table', () => {
       modules.some(({ text }) => text.includes(pin)),
       pin,
     )
-  const locked = readFileSync('integrations/bbs/test/zkryptium/Cargo.lock', 'utf8')
+  const locked = readFileSync('packages/bbs/test/zkryptium/Cargo.lock', 'utf8')
   assert.ok(locked.includes(`name = "zkryptium"\nversion = "${versions.cargo.zkryptium}"`))
 })

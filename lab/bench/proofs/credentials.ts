@@ -1,8 +1,8 @@
 // Signing, proving and verifying an anonymous credential in Myelin's thread, beside the library called directly.
 
 import assert from 'node:assert/strict'
-import { CredentialScheme, headerOf, messagesOf } from '../../../integrations/bbs/src/index.ts'
-import { loadLibrary } from '../../../integrations/bbs/src/tasks.ts'
+import { CredentialScheme, headerOf, messagesOf } from '../../../packages/bbs/src/index.ts'
+import { loadLibrary } from '../../../packages/bbs/src/tasks.ts'
 import type { BenchOptions, Contender, Contest } from '../harness.ts'
 
 const title = 'BBS credential, one of eight capabilities shown'

@@ -90,7 +90,7 @@ export const mechanisms = {
     see: 'docs/operations/key-storage.md',
     tests: [
       [
-        'integrations/keystore/test/pkcs11.e2e.test.ts',
+        'packages/keystore/test/pkcs11.e2e.test.ts',
         'the token itself says that a key was made in it and can never be read',
       ],
       [

@@ -116,7 +116,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/jobs/src/steps/run-journal.ts': 'an entry that the worker has written and read back',
   'features/jobs/src/keeper/job-states.ts': 'the submitter’s own inputs',
   'features/jobs/src/result-proof.ts': 'digests in a signed proof',
-  'integrations/keystore/src/tpm/quote.ts':
+  'packages/keystore/src/tpm/quote.ts':
     'the nonce and the registers of a quote, which travel openly',
   'features/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
   'features/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
