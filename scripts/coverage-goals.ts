@@ -44,9 +44,9 @@ export const networkModules: Readonly<Record<string, NetworkModule>> = {
   onion: { sources: 'features/onion/src', tests: ['features/onion/test/**/*.test.ts'] },
   dark: { sources: 'features/dark/src', tests: ['features/dark/test/**/*.test.ts'] },
   mesh: {
-    sources: 'packages/mesh/src',
+    sources: 'packages/overlay/src',
     // The bounded view is tested between whole agents.
-    tests: ['packages/mesh/test/*.test.ts', 'packages/node/test/mesh/bounded-mesh.test.ts'],
+    tests: ['packages/overlay/test/*.test.ts', 'packages/node/test/mesh/bounded-mesh.test.ts'],
   },
   nat: {
     sources: 'packages/fabric/src/holes',

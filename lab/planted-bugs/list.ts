@@ -30,7 +30,7 @@ export interface PlantedBug {
 const sessionTest = 'packages/session/test'
 const identityTest = 'packages/identity/test'
 const authorityTest = 'packages/authority/test'
-const meshTest = 'packages/mesh/test'
+const meshTest = 'packages/overlay/test'
 const simulated = (scenario: string) => ({ sim: scenario, seeds: 1_000 })
 
 export const plantedBugs: readonly PlantedBug[] = [

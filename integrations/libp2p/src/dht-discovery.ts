@@ -4,7 +4,7 @@
 
 import { type Clock, describeError, sleep } from '@myelin/base'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import type { Discovery, DiscoveryHost } from '@myelin/mesh'
+import type { Discovery, DiscoveryHost } from '@myelin/overlay'
 import { agentRecordKey, decodeAgentRecord } from './agent-records.ts'
 import {
   dhtAnswerMs,

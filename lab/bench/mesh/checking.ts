@@ -4,10 +4,10 @@
 
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys, sealBatch, sealEnvelope } from '@myelin/identity'
-import { Gossip, tagOf, topicId } from '@myelin/mesh'
+import { Gossip, tagOf, topicId } from '@myelin/overlay'
 import { VirtualClock } from '@myelin/testkit'
 import type { Message } from '@myelin/wire'
-import { encodeGossip } from '../../../packages/mesh/src/gossip/message.ts'
+import { encodeGossip } from '../../../packages/overlay/src/gossip/message.ts'
 import { type Arena, type Contest, median } from '../harness.ts'
 
 const topic = topicId('bench')

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { equalBytes } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys, MeshKey } from '@myelin/identity'
-import { decodeDnsSd, encodeAnnouncement, encodeQuestion } from '@myelin/mesh'
+import { decodeDnsSd, encodeAnnouncement, encodeQuestion } from '@myelin/overlay'
 import type { FuzzTarget } from '@myelin/testkit'
 import { boundsWith, texts } from './bounds.ts'
 

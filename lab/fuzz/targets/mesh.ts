@@ -16,21 +16,21 @@ import {
   openView,
   RevocationSpread,
   signView,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import { type FuzzTarget, SeededRandom, VirtualClock } from '@myelin/testkit'
-import { encodeGossip } from '../../../packages/mesh/src/gossip/message.ts'
-import { encodeRouting } from '../../../packages/mesh/src/kademlia/message.ts'
+import { encodeGossip } from '../../../packages/overlay/src/gossip/message.ts'
+import { encodeRouting } from '../../../packages/overlay/src/kademlia/message.ts'
 import {
   accusationSigningBytes,
   openAccusation,
   sealAccusation,
-} from '../../../packages/mesh/src/membership/accusation.ts'
-import { encodeMessage } from '../../../packages/mesh/src/membership/message.ts'
+} from '../../../packages/overlay/src/membership/accusation.ts'
+import { encodeMessage } from '../../../packages/overlay/src/membership/message.ts'
 import {
   openPresence,
   presenceSigningBytes,
   sealPresence,
-} from '../../../packages/mesh/src/membership/presence.ts'
+} from '../../../packages/overlay/src/membership/presence.ts'
 import { boundsWith } from './bounds.ts'
 
 const random = new SeededRandom('the members of the mesh targets')

@@ -4,7 +4,7 @@
 import { base64Decode, base64Encode, type Timer, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, AgentKeys } from '@myelin/identity'
-import { everybody, everybodyTag, Gossip, Publisher } from '@myelin/mesh'
+import { everybody, everybodyTag, Gossip, Publisher } from '@myelin/overlay'
 import type { ServiceParts } from './ports.ts'
 import type { Body } from './protocol.ts'
 

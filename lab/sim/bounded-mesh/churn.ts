@@ -1,7 +1,7 @@
 // Forms a mesh with bounded views through three hubs, and lets members come and go while others
 // publish and look up. Half way through, a hub restarts and a certificate is revoked.
 
-import { tagOf, topicId } from '@myelin/mesh'
+import { tagOf, topicId } from '@myelin/overlay'
 import { Simulation } from '@myelin/testkit'
 import { percentile } from '../../bench/harness.ts'
 import { openAuthority } from './authority.ts'

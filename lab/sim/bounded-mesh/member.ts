@@ -14,7 +14,7 @@ import {
   type TopicTag,
   tagOf,
   topicKey,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import type { Simulation } from '@myelin/testkit'
 import type { Endpoint, Session, Sessions } from './sessions.ts'
 

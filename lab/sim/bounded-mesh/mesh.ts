@@ -2,7 +2,7 @@
 // each publication and lookup.
 
 import { type AgentKeys, verifyEnvelope } from '@myelin/identity'
-import { agentKey, ClaimBook, everybody, nameKey, tagOf, topicId, topicKey } from '@myelin/mesh'
+import { agentKey, ClaimBook, everybody, nameKey, tagOf, topicId, topicKey } from '@myelin/overlay'
 import type { SeededRandom, Simulation } from '@myelin/testkit'
 import type { Envelope } from '@myelin/wire'
 import { keysFor } from '../mesh/gossip-cluster.ts'

@@ -2,7 +2,7 @@
 // for all, because thousands of hosts share one processor here.
 
 import { type AgentId, AgentKeys, sealEnvelope, verifyEnvelope } from '@myelin/identity'
-import { everybody, everybodyTag, Gossip, type GossipOptions } from '@myelin/mesh'
+import { everybody, everybodyTag, Gossip, type GossipOptions } from '@myelin/overlay'
 import type { Simulation } from '@myelin/testkit'
 import type { Envelope } from '@myelin/wire'
 

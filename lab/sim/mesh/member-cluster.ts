@@ -10,7 +10,7 @@ import {
   type MembershipEventKind,
   type MembershipOptions,
   type TopicTag,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import type { Simulation } from '@myelin/testkit'
 
 export interface ClusterMember {

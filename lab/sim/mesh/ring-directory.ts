@@ -2,7 +2,7 @@
 // for all. It changes when the members of a real mesh would have noticed.
 
 import type { AgentId, AgentKeys } from '@myelin/identity'
-import { placeOn, ringsFor } from '../../../packages/mesh/src/membership/rings.ts'
+import { placeOn, ringsFor } from '../../../packages/overlay/src/membership/rings.ts'
 
 interface Place {
   readonly at: number

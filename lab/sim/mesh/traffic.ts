@@ -2,9 +2,9 @@
 // with the costs of their sessions. The steps are those of lab/bench/mesh/whole/mesh-process.ts, and
 // that bench compares the two.
 
-import { encodeOffer, offerOf } from '@myelin/mesh'
+import { encodeOffer, offerOf } from '@myelin/overlay'
 import { Simulation } from '@myelin/testkit'
-import { meshWholeMax } from '../../../packages/mesh/src/topology/limits.ts'
+import { meshWholeMax } from '../../../packages/overlay/src/topology/limits.ts'
 import type { ClusterMember } from './member-cluster.ts'
 import { WireMeter } from './wire-meter.ts'
 import { fullWorld } from './world.ts'

@@ -6,4 +6,4 @@ export {
   type FoundAgent,
   type MembershipView,
   openView,
-} from '@myelin/mesh'
+} from '@myelin/overlay'

@@ -7,7 +7,7 @@
 import type { AgentCalls, Command, CommandHost, MethodTypes, OptionSpec } from '@myelin/command'
 import type { Standing } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { RelayOffer } from '@myelin/mesh'
+import type { RelayOffer } from '@myelin/overlay'
 import type { StreamTransport } from '@myelin/transport'
 import type { MessageType } from '@myelin/wire'
 import type { CallBasics, DoorCaller, FeatureControl } from './control/methods.ts'

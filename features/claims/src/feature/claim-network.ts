@@ -5,7 +5,7 @@ import type { Clock } from '@myelin/base'
 import { type DagMessage, decodeDagMessage, encodeDagMessage } from '@myelin/consensus'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { Verdict } from '@myelin/mesh'
+import type { Verdict } from '@myelin/overlay'
 import { claimType } from './names.ts'
 
 /** What a register uses of the mesh of its agent. */

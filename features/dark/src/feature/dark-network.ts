@@ -2,7 +2,6 @@
 
 import type { Clock, Logger, Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { isLiving } from '@myelin/mesh/basics'
 import type { Circuits } from '@myelin/onion/routes'
 import {
   offerBy,
@@ -11,6 +10,7 @@ import {
   relayAgents,
   relayOf,
 } from '@myelin/onion/routes'
+import { isLiving } from '@myelin/overlay/basics'
 import { DarkCaller } from './dark-caller.ts'
 import { DarkService, type DarkServiceParts } from './dark-service.ts'
 import { DescriptorDirectory } from './descriptor-directory.ts'

@@ -4,13 +4,13 @@
 import assert from 'node:assert/strict'
 import { memoryStore } from '@myelin/base/system'
 import { AgentKeys, MeshKey, saveAgentKeys } from '@myelin/identity'
-import { agentKey, nameKey, topicKey } from '@myelin/mesh'
 import { createAgent } from '@myelin/node'
-import { encodeRouting } from '../../../../packages/mesh/src/kademlia/message.ts'
+import { agentKey, nameKey, topicKey } from '@myelin/overlay'
+import { encodeRouting } from '../../../../packages/overlay/src/kademlia/message.ts'
 import {
   presenceSigningBytes,
   sealPresence,
-} from '../../../../packages/mesh/src/membership/presence.ts'
+} from '../../../../packages/overlay/src/membership/presence.ts'
 import { datagramFence, streamFence } from '../fence.ts'
 import type { Actor } from '../scene.ts'
 import { inTheEnd, type OpenSubject, some } from '../subject.ts'

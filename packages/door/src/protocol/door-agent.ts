@@ -11,7 +11,7 @@ import type {
 } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { Balance } from '@myelin/mesh/basics'
+import type { Balance } from '@myelin/overlay/basics'
 import type { RequestOptions } from '@myelin/session'
 
 type Messaging = 'send' | 'sendMany' | 'request' | 'requestStream' | 'stream'

@@ -23,7 +23,7 @@ import {
   type SendOptions,
 } from '@myelin/fabric'
 import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
-import { balances } from '@myelin/mesh/basics'
+import { balances } from '@myelin/overlay/basics'
 import type { RequestOptions } from '@myelin/session'
 import type { AnycastOptions } from './door-agent.ts'
 import { misuse } from './door-faults.ts'

@@ -3,7 +3,7 @@
 
 import { type Audience, Refusal } from '@myelin/fabric'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import type { FoundBy, MemberState } from '@myelin/mesh'
+import type { FoundBy, MemberState } from '@myelin/overlay'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { checks, schemaType } from '@myelin/wire'
 import type { DiscoverySnapshot } from '../discovery/agent-discovery.ts'

@@ -12,7 +12,7 @@ import {
   readAgentId,
   readAgentName,
 } from '@myelin/identity'
-import { isLiving } from '@myelin/mesh/basics'
+import { isLiving } from '@myelin/overlay/basics'
 import { addressProblem, parseAddress, readAddress, splitPeer } from '@myelin/transport'
 import { parseSiteAddress } from '@myelin/transport/site-address'
 import type { NodeAgent } from '../agent/node-agent.ts'

@@ -22,8 +22,8 @@ import type {
   DiscoveryName,
   FoundAgent,
   Sighting,
-} from '@myelin/mesh'
-import { Directory } from '@myelin/mesh/basics'
+} from '@myelin/overlay'
+import { Directory } from '@myelin/overlay/basics'
 import { splitPeer, tunnelTarget } from '@myelin/transport'
 import { hasSiteCode, withoutOnions } from '@myelin/transport/hidden-address'
 import type { MeshTrust } from '../admission/mesh-trust.ts'

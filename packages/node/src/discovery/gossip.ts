@@ -1,6 +1,6 @@
 // Finds the agents that the members of the mesh know. Membership reports them, and this passes them on.
 
-import type { Discovery } from '@myelin/mesh'
+import type { Discovery } from '@myelin/overlay'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 
 export function gossip(mesh: AgentMesh): Discovery {

@@ -17,7 +17,7 @@ import {
   rolesOr,
   type TrustEntry,
 } from '@myelin/identity'
-import type { Discovery, DiscoveryHost } from '@myelin/mesh'
+import type { Discovery, DiscoveryHost } from '@myelin/overlay'
 import { checks, introductionsTypeName, schemaType } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'
 

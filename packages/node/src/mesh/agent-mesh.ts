@@ -26,8 +26,8 @@ import {
   signView,
   tagOf,
   topicId,
-} from '@myelin/mesh'
-import { isLiving } from '@myelin/mesh/basics'
+} from '@myelin/overlay'
+import { isLiving } from '@myelin/overlay/basics'
 import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { explicitValue } from '../configuration/defaults.ts'
 import type { Home } from '../home/home.ts'

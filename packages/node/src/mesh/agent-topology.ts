@@ -17,8 +17,8 @@ import {
   routesOf,
   type Site,
   type TopologyShape,
-} from '@myelin/mesh'
-import { isLiving } from '@myelin/mesh/basics'
+} from '@myelin/overlay'
+import { isLiving } from '@myelin/overlay/basics'
 import { tunnelTarget } from '@myelin/transport'
 import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { Forwarding } from './forwarding.ts'

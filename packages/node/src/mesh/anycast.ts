@@ -15,7 +15,7 @@ import {
   resourceOfTopic,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/mesh'
+import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/overlay'
 import { type LocalPool, localPool } from './local-pool.ts'
 import type { TopicMembers } from './topic-members.ts'
 

@@ -5,7 +5,7 @@
 import type { AboutHandler, Deliverable } from '@myelin/fabric'
 import { isLapse } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { Delivery } from '@myelin/mesh'
+import type { Delivery } from '@myelin/overlay'
 import type { MeshHost } from './mesh-host.ts'
 import type { MeshPapers } from './mesh-papers.ts'
 

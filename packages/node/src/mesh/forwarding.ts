@@ -2,7 +2,7 @@
 // mesh, so that a tunnel costs one look at a few rows and no search through all members.
 
 import type { AgentId } from '@myelin/identity'
-import { type PrefixRoute, prefixTable, type Route, routeByName, type Site } from '@myelin/mesh'
+import { type PrefixRoute, prefixTable, type Route, routeByName, type Site } from '@myelin/overlay'
 
 export class Forwarding {
   readonly table: readonly PrefixRoute[]

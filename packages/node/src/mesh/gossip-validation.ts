@@ -2,7 +2,7 @@
 
 import { isPromise } from '@myelin/base'
 import type { Publication } from '@myelin/fabric'
-import type { Delivery, Verdict } from '@myelin/mesh'
+import type { Delivery, Verdict } from '@myelin/overlay'
 import type { MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { GossipGaps } from './gossip-gaps.ts'

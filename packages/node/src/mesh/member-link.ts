@@ -5,7 +5,7 @@ import { type Clock, choreClock, type Logger, MyelinError, RecentMap } from '@my
 import type { Received } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId, TrustChange } from '@myelin/identity'
-import type { BoundedMembership, Membership, MembershipParts } from '@myelin/mesh'
+import type { BoundedMembership, Membership, MembershipParts } from '@myelin/overlay'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'

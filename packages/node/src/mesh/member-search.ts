@@ -3,7 +3,7 @@
 import { checkOptions, is } from '@myelin/base/options'
 import { FabricError, requireTopic } from '@myelin/fabric'
 import { agentNameText, parseAgentId } from '@myelin/identity'
-import { agentKey, type Key, type Member, nameKey, tagOf, topicId, topicKey } from '@myelin/mesh'
+import { agentKey, type Key, type Member, nameKey, tagOf, topicId, topicKey } from '@myelin/overlay'
 
 /** Give exactly one of `agent`, `name` and `topic`. */
 export interface MeshFindOptions {

@@ -36,7 +36,7 @@ import {
   tagOf,
   topicId,
   type Verdict,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
 import { registerBytes } from './byte-types.ts'

@@ -1,7 +1,7 @@
 // The metrics of a mesh, which are computed on request.
 
 import type { Metrics } from '@myelin/base'
-import type { Gossip, Member } from '@myelin/mesh'
+import type { Gossip, Member } from '@myelin/overlay'
 
 export function readMesh(
   metrics: Metrics,

@@ -3,7 +3,7 @@
 
 import { type Clock, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Membership } from '@myelin/mesh'
+import type { Membership } from '@myelin/overlay'
 import type { Credentials } from '@myelin/session'
 import { askForCertificate, serveCertificates } from './certificate-question.ts'
 import type { MeshHost } from './mesh-host.ts'

@@ -3,7 +3,7 @@
 // than what all members have to know. It is signed by its agent, so any member may pass it on.
 
 import { type AgentId, decodePeerRecord, type PeerRecord, publicKeyOf } from '@myelin/identity'
-import type { Membership } from '@myelin/mesh'
+import type { Membership } from '@myelin/overlay'
 import { registerBytes } from './byte-types.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { answerAbout, type Fetching, type PaperSources } from './paper-sources.ts'

@@ -2,7 +2,7 @@
 
 import { type Clock, emptyBytes, TokenBucket } from '@myelin/base'
 import { type AgentId, agentIdOf } from '@myelin/identity'
-import type { Membership } from '@myelin/mesh'
+import type { Membership } from '@myelin/overlay'
 
 export interface SourceParts {
   readonly membership: Pick<Membership, 'neighbours'>

@@ -3,8 +3,8 @@
 
 import { RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Member } from '@myelin/mesh'
-import { isLiving } from '@myelin/mesh/basics'
+import type { Member } from '@myelin/overlay'
+import { isLiving } from '@myelin/overlay/basics'
 import type { AgentTopology, MemberList } from './agent-topology.ts'
 
 const prefixesMax = 1_024

@@ -12,8 +12,8 @@ import {
   nearestFirst,
   type TopicTag,
   topicKey,
-} from '@myelin/mesh'
-import { isLiving } from '@myelin/mesh/basics'
+} from '@myelin/overlay'
+import { isLiving } from '@myelin/overlay/basics'
 import type { BoundedView } from './bounded/bounded-view.ts'
 
 export interface TopicMembers {

@@ -6,7 +6,6 @@ import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { SecurityLog } from '@myelin/guard'
 import { type AgentId, AgentKeys, createPeerRecord, MeshKey, TrustStore } from '@myelin/identity'
-import type { DiscoveryEvent } from '@myelin/mesh'
 import {
   type CreateAgentOptions,
   coreOf,
@@ -15,6 +14,7 @@ import {
   type NodeAgent,
   parseMeshKey,
 } from '@myelin/node'
+import type { DiscoveryEvent } from '@myelin/overlay'
 import { VirtualClock, verifies } from '@myelin/testkit'
 import { MeshTrust } from '../../src/admission/mesh-trust.ts'
 

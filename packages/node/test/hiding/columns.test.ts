@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { mailPathNames } from '@myelin/fabric'
 import * as columns from '@myelin/fixtures/hiding/columns'
-import { discoveryNames } from '@myelin/mesh'
+import { discoveryNames } from '@myelin/overlay'
 import * as features from '../../src/features.ts'
 
 const root = resolve(import.meta.dirname, '../../../..')

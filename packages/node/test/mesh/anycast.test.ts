@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { FabricError, Refusal } from '@myelin/fabric'
 import { meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
-import { balances } from '@myelin/mesh'
 import { type AnycastOptions, jsonType, type NodeAgent } from '@myelin/node'
+import { balances } from '@myelin/overlay'
 import { Simulation, verifies } from '@myelin/testkit'
 
 verifies('R080', 'R081')

@@ -6,8 +6,8 @@ import { sleep } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { VirtualHosts } from '@myelin/fixtures/networks/virtual-hosts'
 import { MeshKey } from '@myelin/identity'
-import { Gossip } from '@myelin/mesh'
 import type { NodeAgent } from '@myelin/node'
+import { Gossip } from '@myelin/overlay'
 import { peerNetworkOf } from '../../src/mesh/peer-network.ts'
 
 const meshKey = MeshKey.generate(systemRandom).toText()

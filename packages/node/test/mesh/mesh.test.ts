@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { bootMember, knows, meshOf, patienceMs } from '@myelin/fixtures/agents/mesh-scene'
-import { openView } from '@myelin/mesh'
 import { createAgent, type NodeAgent } from '@myelin/node'
+import { openView } from '@myelin/overlay'
 import { Simulation, verifies } from '@myelin/testkit'
 
 verifies('R046', 'R083', 'R130')

@@ -1,7 +1,7 @@
 // Settings for finding other agents.
 
 import { group, integer, selection, texts } from '@myelin/feature'
-import { discoveryNames } from '@myelin/mesh/basics'
+import { discoveryNames } from '@myelin/overlay/basics'
 import { peerAddressForm } from './setting-forms.ts'
 
 export const discoverySettings = group(

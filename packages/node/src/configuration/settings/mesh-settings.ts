@@ -11,7 +11,7 @@ import {
   text,
   texts,
 } from '@myelin/feature'
-import { gossipDefaults, topologyShapes } from '@myelin/mesh/basics'
+import { gossipDefaults, topologyShapes } from '@myelin/overlay/basics'
 import { positionForm, roleForm } from './setting-forms.ts'
 
 const peers = (value: number) => ({ default: value, min: 1, max: 64, unit: 'peers' })

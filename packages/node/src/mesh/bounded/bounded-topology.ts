@@ -3,7 +3,7 @@
 
 import { tunnelTransportName } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import { type BoundedMembership, prefixTable, type Route } from '@myelin/mesh'
+import { type BoundedMembership, prefixTable, type Route } from '@myelin/overlay'
 import { type AgentTopology, isHidden, type MemberList, takeShortCut } from '../agent-topology.ts'
 import type { MeshHost } from '../mesh-host.ts'
 

@@ -15,7 +15,7 @@ import {
   tagOf,
   topicId,
   topicKey,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import { tunnelTarget } from '@myelin/transport'
 import type { CoreConfiguration } from '../../configuration/core-settings.ts'
 import type { MeshHost } from '../mesh-host.ts'

@@ -1,7 +1,7 @@
 // Who claims a name in a mesh with bounded views. The members that this agent knows say nothing about
 // the others, so a name counts only after a lookup.
 
-import { type BoundedMembership, type Member, nameKey, prefixKey } from '@myelin/mesh'
+import { type BoundedMembership, type Member, nameKey, prefixKey } from '@myelin/overlay'
 
 export class MeshNames {
   readonly #finder: BoundedMembership['finder']

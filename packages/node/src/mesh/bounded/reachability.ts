@@ -2,7 +2,7 @@
 // stored where others do not find it.
 
 import { proxyOfUnknownCaller } from '@myelin/base'
-import type { Presence } from '@myelin/mesh'
+import type { Presence } from '@myelin/overlay'
 import type { Session } from '@myelin/session'
 import { tunnelTarget } from '@myelin/transport'
 import type { CoreConfiguration } from '../../configuration/core-settings.ts'

@@ -2,7 +2,7 @@
 
 import { systemRandom } from '@myelin/base/system'
 import { AgentKeys, createPeerRecord, type MeshKey } from '@myelin/identity'
-import type { Announcement, DiscoveryHost, MdnsNetwork, Sighting } from '@myelin/mesh'
+import type { Announcement, DiscoveryHost, MdnsNetwork, Sighting } from '@myelin/overlay'
 import type { DatagramHandlers, DatagramSocket } from '@myelin/transport'
 
 const groupPort = '/udp/5353'

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys } from '@myelin/identity'
-import { Directory } from '@myelin/mesh'
+import { Directory } from '@myelin/overlay'
 import { VirtualClock } from '@myelin/testkit'
 
 const { agent } = AgentKeys.generate(systemRandom)

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tagOf, topicId } from '@myelin/mesh'
+import { tagOf, topicId } from '@myelin/overlay'
 import { Simulation, verifies } from '@myelin/testkit'
 import { openAuthority } from '../../../lab/sim/bounded-mesh/authority.ts'
 import { measureChurn } from '../../../lab/sim/bounded-mesh/churn.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
-import { type Balance, balances, type Member, Turns } from '@myelin/mesh'
+import { type Balance, balances, type Member, Turns } from '@myelin/overlay'
 import { Simulation, verifies } from '@myelin/testkit'
 
 verifies('R080')

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { AgentKeys } from '@myelin/identity'
-import { agentKey, nameKey, prefixKey, topicKey } from '@myelin/mesh'
+import { agentKey, nameKey, prefixKey, topicKey } from '@myelin/overlay'
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import * as fc from 'fast-check'
 import { Kademlia } from '../src/kademlia/kademlia.ts'

@@ -12,7 +12,7 @@ import {
   type PublisherParts,
   tagOf,
   topicId,
-} from '@myelin/mesh'
+} from '@myelin/overlay'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
 import type { Message } from '@myelin/wire'
 import { decodeGossip, encodeGossip, type GossipMessage } from '../src/gossip/message.ts'
