@@ -10,10 +10,10 @@ const root = resolve(import.meta.dirname, '..')
 
 /** The others take from the first whatever it has, so that the package holds one copy of it, and a program one of each class. */
 const entries = {
-  browser: 'packages/api/src/browser.ts',
-  embedded: 'packages/api/src/embedded.ts',
-  'browser-groups': 'packages/api/src/browser-groups.ts',
-  'browser-vaults': 'packages/api/src/browser-vaults.ts',
+  browser: 'runtime/api/src/browser.ts',
+  embedded: 'runtime/api/src/embedded.ts',
+  'browser-groups': 'runtime/api/src/browser-groups.ts',
+  'browser-vaults': 'runtime/api/src/browser-vaults.ts',
 }
 
 /** Apps and vaults both encode with it. Outside the main module, it would be one more file for each of them to load. */

@@ -15,7 +15,7 @@ const chosen = process.argv[2]?.replace(/\/$/, '')
 
 const files = new Map<string, readonly string[]>()
 for (const found of globSync(
-  `${chosen ?? '{packages,features,integrations,apps,lab}/*'}/src/**/*.ts`,
+  `${chosen ?? '{packages,features,integrations,runtime,apps,lab}/*'}/src/**/*.ts`,
   { cwd: root },
 )) {
   const path = found.replaceAll('\\', '/')

@@ -47,7 +47,7 @@ const foreignSettings = [
 ]
 const pages = [
   ...globSync('*.md'),
-  ...globSync('{docs,examples,lab,{packages,features,integrations,apps,sdks}/*}/**/*.md', {
+  ...globSync('{docs,examples,lab,{packages,features,integrations,runtime,apps,sdks}/*}/**/*.md', {
     exclude: (path) => path.includes('node_modules'),
   }),
 ]
@@ -58,7 +58,7 @@ const faults = [
   ...checkReadmes(),
   ...checkLinks(),
   ...checkComments(),
-  ...checkCommentCitations(globSync('{packages,features,integrations,apps}/*/src/**/*.ts')),
+  ...checkCommentCitations(globSync('{packages,features,integrations,runtime,apps}/*/src/**/*.ts')),
   ...checkErrors(),
   ...checkProtocolNumbers(),
   ...checkSettings(printed.settings),
@@ -102,7 +102,9 @@ function* checkTracked(): Generator<string> {
 }
 
 function* checkReadmes(): Generator<string> {
-  for (const manifest of globSync('{packages,features,integrations,apps,lab}/*/package.json')) {
+  for (const manifest of globSync(
+    '{packages,features,integrations,runtime,apps,lab}/*/package.json',
+  )) {
     const readme = manifest.replace('package.json', 'README.md')
     if (!existsSync(readme)) yield `${readme} is missing`
     else if (readFileSync(readme, 'utf8').split('\n').length > 61)
@@ -127,7 +129,9 @@ function* checkLinks(): Generator<string> {
 
 /** Pages that comments name, such as `docs/guides/mail.md#limits`. */
 function* checkComments(): Generator<string> {
-  for (const source of globSync('{packages,features,integrations,apps,lab}/*/src/**/*.ts')) {
+  for (const source of globSync(
+    '{packages,features,integrations,runtime,apps,lab}/*/src/**/*.ts',
+  )) {
     const named = readFileSync(source, 'utf8').matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)
     for (const [, page = '', heading] of named) {
       if (!existsSync(page)) yield `${source} names ${page}: no such file`
@@ -141,7 +145,9 @@ function* checkComments(): Generator<string> {
 function* checkErrors(): Generator<string> {
   const rows = readFileSync(errorsPage, 'utf8').match(/^\| `[A-Z0-9_]+` \|(?: (?:\d+|–) \|)?/gm)
   const unexplained = new Set<string>(rows)
-  for (const path of globSync('{packages,features,integrations,apps,lab}/*/src/errors.ts')) {
+  for (const path of globSync(
+    '{packages,features,integrations,runtime,apps,lab}/*/src/errors.ts',
+  )) {
     const source = readFileSync(path, 'utf8')
     // Codes that a package only passes on are checked where they are declared.
     if (/^(?:\/\/.*\n|\n)*export \{[^}]*\} from '@myelin\/\w+\/errors'\n$/.test(source)) continue
@@ -157,8 +163,8 @@ function* checkErrors(): Generator<string> {
 
 /** The codes of `NodeError` are declared nowhere, since each feature has its own: these are the ones in use. */
 function agentErrorRows(): string[] {
-  const sources = globSync('{packages,features,integrations,apps}/*/src/**/*.ts').map((path) =>
-    readFileSync(path, 'utf8'),
+  const sources = globSync('{packages,features,integrations,runtime,apps}/*/src/**/*.ts').map(
+    (path) => readFileSync(path, 'utf8'),
   )
   const codes = sources.flatMap((source) => source.match(/(?<=')NODE_[A-Z_]+(?=')/g) ?? [])
   return [...new Set(codes)].map((code) => `| \`${code}\` |`)
@@ -195,9 +201,9 @@ function wireNumbers(source: string): { readonly code: string; readonly number: 
 function printTables(): Record<'settings' | 'compliance' | 'duties' | 'dutyTests', string> {
   const script = `
     import { complianceTables } from './packages/compliance/src/compliance-page.ts'
-    import { settingRows } from './packages/node/src/configuration/config-reference.ts'
+    import { settingRows } from './runtime/node/src/configuration/config-reference.ts'
     import { settingsTableOf } from './scripts/docs/settings-table.ts'
-    import { builtInFeatures } from './packages/node/src/features/index.ts'
+    import { builtInFeatures } from './runtime/node/src/features/index.ts'
     import { findUses } from './apps/cli/test/duties/find-uses.ts'
     import { dutyTables, dutyTestTables } from './apps/cli/test/duties/page.ts'
     const uses = await findUses()

@@ -1,6 +1,6 @@
 // Fails unless docs/reference/exports.txt lists the names that the package exports, so that each new one shows in a diff.
 // The list says nothing of where a name is declared: moving code does not change it. Also fails unless each entry point
-// is a list in packages/api, so that sharing a name among packages cannot publish it.
+// is a list in runtime/api, so that sharing a name among packages cannot publish it.
 //
 //   node scripts/check-exports.ts            checks
 //   node scripts/check-exports.ts --write    renews the list

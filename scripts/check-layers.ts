@@ -75,7 +75,9 @@ console.log('layers: every arrow points up')
 
 function* checkOrder(): Generator<string> {
   const { layers, beside } = readJson<{ layers: string[]; beside: string[] }>('layers.json')
-  for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations,runtime}/*/package.json', {
+    cwd: root,
+  })) {
     const manifest = readJson<Manifest>(path)
     const name = manifest.name.slice(scope.length)
     if (beside.includes(name)) continue
@@ -89,7 +91,7 @@ function* checkOrder(): Generator<string> {
 }
 
 function checkPlacement(): Iterable<string> {
-  const paths = globSync('{packages,features,integrations}/*/package.json', { cwd: root })
+  const paths = globSync('{packages,features,integrations,runtime}/*/package.json', { cwd: root })
   const packages = paths.map((path) => {
     const manifest = readJson<Manifest>(path)
     return {
@@ -103,7 +105,7 @@ function checkPlacement(): Iterable<string> {
 }
 
 function* checkReferences(): Generator<string> {
-  for (const path of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
+  for (const path of globSync('{packages,features,integrations,runtime,apps,lab}/*/package.json', {
     cwd: root,
   })) {
     const manifest = readJson<Manifest>(path)
@@ -139,9 +141,9 @@ function* checkPurity(): Generator<string> {
 
 function checkFeatures(): Iterable<string> {
   const sources = readSources(
-    globSync('{packages,features,integrations,apps,lab}/*/src/**/*.ts', { cwd: root }),
+    globSync('{packages,features,integrations,runtime,apps,lab}/*/src/**/*.ts', { cwd: root }),
   )
-  const manifests = globSync('{packages,features,integrations,lab}/*/package.json', {
+  const manifests = globSync('{packages,features,integrations,runtime,lab}/*/package.json', {
     cwd: root,
   }).map(readJson<Manifest>)
   const entries = manifests.map(
@@ -152,7 +154,7 @@ function checkFeatures(): Iterable<string> {
 
 function checkTestFolders(): Iterable<string> {
   const paths = globSync(
-    '{apps,examples,lab,packages,features,integrations,scripts,sdks}/**/*.{ts,mjs}',
+    '{apps,examples,lab,packages,features,integrations,runtime,scripts,sdks}/**/*.{ts,mjs}',
     {
       cwd: root,
       exclude: (path) => ['dist', 'node_modules'].includes(basename(path)),

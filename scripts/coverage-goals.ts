@@ -46,7 +46,7 @@ export const networkModules: Readonly<Record<string, NetworkModule>> = {
   mesh: {
     sources: 'packages/overlay/src',
     // The bounded view is tested between whole agents.
-    tests: ['packages/overlay/test/*.test.ts', 'packages/node/test/mesh/bounded-mesh.test.ts'],
+    tests: ['packages/overlay/test/*.test.ts', 'runtime/node/test/mesh/bounded-mesh.test.ts'],
   },
   nat: {
     sources: 'packages/fabric/src/holes',

@@ -29,8 +29,8 @@ interface FileCoverage {
 const drivers: Readonly<Record<string, readonly string[]>> = {
   crypto: ['lab/conformance/test/crypto.vectors.test.ts'],
   session: [
-    'packages/node/test/agent/agent.test.ts',
-    'packages/node/test/agent/create-agent.test.ts',
+    'runtime/node/test/agent/agent.test.ts',
+    'runtime/node/test/agent/create-agent.test.ts',
   ],
 }
 

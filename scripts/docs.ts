@@ -44,7 +44,7 @@ function build(): void {
     process.execPath,
     compiler,
     '-b',
-    ...globSync('{packages,features,integrations}/*/tsconfig.json', { cwd: root }),
+    ...globSync('{packages,features,integrations,runtime}/*/tsconfig.json', { cwd: root }),
   )
   const { pages, files } = gatherContent(root)
   const gathered = join(generator, 'dist/pages')

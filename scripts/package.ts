@@ -36,12 +36,12 @@ await layPackage()
 async function layPackage(): Promise<void> {
   process.chdir(root)
   const compiler = join('node_modules', '.bin', 'tsc')
-  execFileSync(compiler, ['-b', 'apps/cli', 'packages/api'], {
+  execFileSync(compiler, ['-b', 'apps/cli', 'runtime/api'], {
     stdio: ['ignore', 2, 2],
     shell: process.platform === 'win32',
   })
   const own = readManifest('.')
-  const folders = globSync('{packages,features,integrations,apps,lab}/*/package.json')
+  const folders = globSync('{packages,features,integrations,runtime,apps,lab}/*/package.json')
     .map(dirname)
     .filter((folder) => basename(folder) !== 'fixtures')
     .sort()

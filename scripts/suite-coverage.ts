@@ -33,7 +33,7 @@ else if (values.keep && !existsSync(resultFile)) {
 } else await main()
 
 async function main(): Promise<void> {
-  const paths = globSync('{packages,features,integrations,apps}/*/src/**/*.ts').filter(
+  const paths = globSync('{packages,features,integrations,runtime,apps}/*/src/**/*.ts').filter(
     // Neither holds code, which check-exports.ts ensures for the lists of published names.
     (path) => !path.endsWith('.d.ts') && !/^packages.api.src/.test(path),
   )

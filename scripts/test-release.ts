@@ -24,7 +24,7 @@ const command = join(folder, process.platform === 'win32' ? 'myelin.exe' : 'myel
 const startsCommand = /from '@myelin\/fixtures\/\w+\/(?:command-words|mcp-program|run-myelin)'/
 const files = globSync([
   'apps/cli/test/*.e2e.test.ts',
-  '{packages,features,integrations}/*/test/commands/*.e2e.test.ts',
+  '{packages,features,integrations,runtime}/*/test/commands/*.e2e.test.ts',
 ]).filter((path) => startsCommand.test(readFileSync(path, 'utf8')))
 const wanted = process.argv.slice(2)
 const words = [

@@ -23,7 +23,7 @@ const root = resolve(import.meta.dirname, '..')
 const cache = join(root, 'node_modules/.cache/myelin-servers')
 const engines = [
   'integrations/engines/test/engines.e2e.test.ts',
-  'packages/node/test/relay/mail-engine.e2e.test.ts',
+  'runtime/node/test/relay/mail-engine.e2e.test.ts',
 ]
 const queuesIn = (broker: string) =>
   [`${broker}-backend`, `${broker}-troubles`, 'broker-access', 'broker-operation'].map(

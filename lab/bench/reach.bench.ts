@@ -3,7 +3,7 @@
 // message or round trip in all processes, the agents and the broker included.
 
 import { resolve } from 'node:path'
-import { createAgent, registerBytes } from '../../packages/node/src/index.ts'
+import { createAgent, registerBytes } from '../../runtime/node/src/index.ts'
 import { bundlePackage } from '../../scripts/bundle.ts'
 import { type Bench, type Contest, defineBench, type Goal } from './harness.ts'
 import { floorCommand, openFloorPeer } from './reach/floor.ts'

@@ -1,7 +1,7 @@
 // Leaks that the test for leaks has to find (see list.ts).
 
 const by = {
-  test: 'packages/node/test/hiding/leaks.test.ts',
+  test: 'runtime/node/test/hiding/leaks.test.ts',
   title: 'beside all carriers and through all restarts, no third party gets what is hidden',
 }
 

@@ -46,7 +46,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'judged-once',
     what: 'messages through relays and the mesh are judged by the rights that their author had at first',
     by: {
-      test: 'packages/node/test/admission/histories.e2e.test.ts',
+      test: 'runtime/node/test/admission/histories.e2e.test.ts',
       title: 'whatever happens to the rights of a peer, it is heard as a small model says',
     },
   },
@@ -315,7 +315,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'pool-unbounded',
     what: 'an agent opens as many sessions as it knows peers',
     by: {
-      test: 'packages/node/test/connections/connections.sim.test.ts',
+      test: 'runtime/node/test/connections/connections.sim.test.ts',
       title:
         'a session is used again and again; beyond the most that may be open the one idle longest makes room',
     },

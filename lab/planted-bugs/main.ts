@@ -67,12 +67,17 @@ class Copy implements Disposable {
       const original = join(root, 'node_modules', entry)
       if (entry !== '@myelin') symlinkSync(original, join(modules, entry))
     }
-    for (const folder of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
-      cwd: this.path,
-    }).map(dirname))
+    for (const folder of globSync(
+      '{packages,features,integrations,runtime,apps,lab}/*/package.json',
+      {
+        cwd: this.path,
+      },
+    ).map(dirname))
       symlinkSync(join(this.path, folder), join(modules, '@myelin', basename(folder)))
     // Some packages need another version of a dependency than the one at the root.
-    for (const own of globSync('{packages,features,integrations}/*/node_modules', { cwd: root }))
+    for (const own of globSync('{packages,features,integrations,runtime}/*/node_modules', {
+      cwd: root,
+    }))
       symlinkSync(join(root, own), join(this.path, own))
   }
 

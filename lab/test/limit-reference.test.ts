@@ -34,7 +34,7 @@ test('each stated limit has the value of its constant', { tags: ['slow'] }, asyn
 })
 
 test('each limit that an error message names is stated', { tags: ['slow'] }, () => {
-  const missing = globSync('{packages,features,integrations}/*/src', { cwd: root }).flatMap(
+  const missing = globSync('{packages,features,integrations,runtime}/*/src', { cwd: root }).flatMap(
     (folder) => {
       // Tables have a page and a test of their own.
       const files = globSync(`${folder}/**/*.ts`, { cwd: root }).filter(

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
-const listFolder = 'packages/api/src'
+const listFolder = 'runtime/api/src'
 const comments = /^ *(?:\/\*[\s\S]*?\*\/|\/\/.*)/gm
 const reExports = /^export (type )?\{([^}]*)\} from '(@myelin\/[^']+)'$/gm
 
@@ -33,7 +33,7 @@ export function entryPoints(root: string): EntryPoint[] {
     .sort(byName)
 }
 
-/** An entry point is a list in packages/api that names its exports one by one, and holds nothing else. */
+/** An entry point is a list in runtime/api that names its exports one by one, and holds nothing else. */
 export function* listFaults({ name, source }: EntryPoint, text: string): Generator<string> {
   if (posix.dirname(posix.normalize(source)) !== listFolder)
     yield `${name} must have a list of its own in ${listFolder}, but is ${source}`

@@ -75,7 +75,9 @@ export function outlineOf(root: string): Outline {
 /** The declaration file behind each name by which workspaces import each other, such as `@myelin/guard/audit`. */
 function workspaceEntries(root: string): Map<string, string> {
   const entries = new Map<string, string>()
-  for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations,runtime}/*/package.json', {
+    cwd: root,
+  })) {
     const { name, exports = {} } = JSON.parse(readFileSync(join(root, path), 'utf8')) as Manifest
     for (const [key, { types }] of Object.entries(exports))
       entries.set(posix.join(name, key), join(root, dirname(path), types))

@@ -21,7 +21,7 @@ const passes = (language: Language, title: string): boolean =>
 
 export function languageTable(root: string): string {
   const browser = ['browser-agent', 'features/groups', 'features/vaults']
-    .map((name) => readFileSync(join(root, `packages/browser/src/${name}.ts`), 'utf8'))
+    .map((name) => readFileSync(join(root, `runtime/browser/src/${name}.ts`), 'utf8'))
     .join()
   const cellOf = (language: Language, { title, cases }: Section): string => {
     if (!passes(language, title)) return 'no'

@@ -4,8 +4,9 @@ import { posix } from 'node:path'
 
 const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 /** Captures the owner. `scripts/test` is left out: it holds the runner, which others may use. */
-const testFolder = /^((?:packages|features|integrations|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
-const productFolder = /^(?:packages|features|integrations|apps|lab)\/[^/]+\/src\//
+const testFolder =
+  /^((?:packages|features|integrations|runtime|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
+const productFolder = /^(?:packages|features|integrations|runtime|apps|lab)\/[^/]+\/src\//
 const example = /^examples\/.*(?<!\.test\.ts)$/
 
 /** `sources` has the text of each file by its path from the root of the repository. */

@@ -36,7 +36,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     command('swarm'),
     command('site', '[a-z]+'),
   ],
-  'features/lint': ['\\blint'],
+  'runtime/lint': ['\\blint'],
   'features/mix': [word('mix(?:es|net)?')],
   'features/onion': ['onion'],
   'features/privacy': [],
@@ -57,7 +57,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'integrations/engines': ['engine', 'nats', 'redis', 'etcd'],
   'packages/keystore': ['keystore', 'pkcs11', 'tpm', 'transit', 'provider'],
   'integrations/libp2p': ['libp2p', word('dht')],
-  'packages/browser': ['/browser', 'myelin[/_]embed', '\\bembed\\b'],
+  'runtime/browser': ['/browser', 'myelin[/_]embed', '\\bembed\\b'],
 }
 
 /** By the folder of the package. Each also finds an import of the package, or of its entry point in `myelin`. */

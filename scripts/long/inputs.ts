@@ -122,7 +122,7 @@ export class Inputs {
     if (runnerFiles.test(path) || isOfBundler) return core
     if (isDocumentation(path) || outsideProduct.test(path)) return path
     if (featureNames.has(packageOf(path))) return packageOf(path)
-    return path.startsWith('packages/api/src/') ? this.#publishedPackage(path) : core
+    return path.startsWith('runtime/api/src/') ? this.#publishedPackage(path) : core
   }
 
   /** A list of published names belongs to the optional package from which it takes them all. */

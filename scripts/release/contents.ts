@@ -10,8 +10,8 @@ export const threads: Readonly<Record<string, string>> = {
   'model-thread': 'features/learning/src/own-model/model-thread.ts',
   'score-thread': 'features/scores/src/proving/score-thread.ts',
   'token-thread': 'packages/keystore/src/pkcs11/token-thread.ts',
-  'verify-thread': 'packages/node/src/backup/verify-thread.ts',
-  worker: 'packages/node/src/workers/worker.ts',
+  'verify-thread': 'runtime/node/src/backup/verify-thread.ts',
+  worker: 'runtime/node/src/workers/worker.ts',
 }
 
 /** The others run modules of a program, and the command alone has none. */

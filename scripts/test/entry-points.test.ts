@@ -4,7 +4,7 @@ import { listFaults } from '../api/entry-points.ts'
 import { guideNames } from '../api/guide-names.ts'
 
 const list = "/** About. */\nexport {\n  a,\n  type B,\n} from '@myelin/base'\n"
-const faultsOf = (text: string, source = './packages/api/src/base.ts'): string =>
+const faultsOf = (text: string, source = './runtime/api/src/base.ts'): string =>
   [...listFaults({ name: 'myelin/base', source }, text)].join()
 
 test('the index of a package cannot be an entry point', () => {

@@ -12,7 +12,7 @@ const list =
 
 function faultsOf(path: string, source: string) {
   const sources = new Map([
-    ['packages/node/src/features.ts', list],
+    ['runtime/node/src/features.ts', list],
     [path, source],
   ])
   return [...featureFaults(sources, entries)].join('\n')
@@ -33,10 +33,10 @@ test('a feature reaches another by its entry points alone', () => {
 })
 
 test('the agent and the command name a feature only in the list and in lists of exports', () => {
-  assert.equal(faultsOf('packages/node/src/index.ts', "export type { A } from '@myelin/one'"), '')
+  assert.equal(faultsOf('runtime/node/src/index.ts', "export type { A } from '@myelin/one'"), '')
   for (const path of [
-    'packages/node/src/agent/start.ts',
-    'packages/node/src/index.ts',
+    'runtime/node/src/agent/start.ts',
+    'runtime/node/src/index.ts',
     'apps/cli/src/doctor.ts',
   ])
     assert.match(faultsOf(path, "import type { A } from '@myelin/one'"), /imports the feature one/)
@@ -44,7 +44,7 @@ test('the agent and the command name a feature only in the list and in lists of 
 
 test('a feature that the list lacks is a fault', () => {
   assert.match(
-    faultsOf('packages/node/src/features.ts', list.split('\n')[0] ?? ''),
+    faultsOf('runtime/node/src/features.ts', list.split('\n')[0] ?? ''),
     /lacks the feature two/,
   )
 })

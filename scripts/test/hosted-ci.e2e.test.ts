@@ -49,7 +49,7 @@ test('the nightly job installs each program without which a test would be skippe
     ...(wheels.some((wheel) => wheel.package === 'spdx-tools') ? ['pyspdxtools'] : []),
   ])
   const sources = globSync([
-    '{apps,features,integrations,packages,sdks}/*/test/**/*.ts',
+    '{apps,features,integrations,runtime,packages,sdks}/*/test/**/*.ts',
     '{examples,lab/fixtures,lab/specs,lab/test,scripts/test}/**/*.ts',
   ])
   const asked = sources.flatMap(

@@ -6,7 +6,7 @@ import { join, sep } from 'node:path'
 import { test } from 'node:test'
 import { plantedBugs } from '../../lab/planted-bugs/list.ts'
 import { patchFolder } from '../../lab/planted-bugs/patches.ts'
-import * as features from '../../packages/node/src/features.ts'
+import * as features from '../../runtime/node/src/features.ts'
 import { featureNames } from '../long/feature-names.ts'
 import { isDocumentation } from '../long/references.ts'
 import { stages } from '../long/stages.ts'
@@ -54,7 +54,7 @@ test('a test is concerned by the files that it reads, however it comes to their 
     ['deploy/README.md', 'apps/cli/test/deployment.e2e.test.ts'],
     ['docs/reference/metric-names.md', 'apps/cli/test/deployment.e2e.test.ts'],
     ['features/vault/src/index.ts', 'sdks/python/test/package-state.e2e.test.ts'],
-    ['features/privacy/src/index.ts', 'packages/node/test/reference/exports.test.ts'],
+    ['features/privacy/src/index.ts', 'runtime/node/test/reference/exports.test.ts'],
     ['plugins/claude/skills/myelin/SKILL.md', 'features/assistants/test/connect.test.ts'],
     ['THREAT_MODEL.md', 'apps/cli/test/threat-model.test.ts'],
     ['packages/session/test/freshness.test.ts', 'apps/cli/test/threat-model.test.ts'],
@@ -81,7 +81,7 @@ test('a change to any feature concerns its tests, and the matrices of duties, ac
       ...testFiles().filter((one) => one.startsWith(`${folder}/`)),
       'apps/cli/test/bad-input.e2e.test.ts',
       'apps/cli/test/duties.e2e.test.ts',
-      'packages/node/test/admission/ways-in.e2e.test.ts',
+      'runtime/node/test/admission/ways-in.e2e.test.ts',
     ])
       assert.ok(names.includes(file), `${folder}: ${file}`)
   }
@@ -95,7 +95,7 @@ test('a change to vaults concerns their row of the link matrix, and no queue', (
 })
 
 test('each command and setting of a feature gives its use away', () => {
-  const source = readFileSync('packages/node/src/features.ts', 'utf8')
+  const source = readFileSync('runtime/node/src/features.ts', 'utf8')
   for (const [name, feature] of Object.entries(features)) {
     const folder = new RegExp(`{ ${name} } from '@myelin/(\\w+)`).exec(source)?.[1]
     const names = featureNames.get(`features/${folder}`) ?? assert.fail(name)

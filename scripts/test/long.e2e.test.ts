@@ -22,7 +22,7 @@ const files: Readonly<Record<string, string>> = {
   'packages/base/src/index.ts': '',
   'packages/base/test/a.test.ts': testOf('base', failsIfAsked),
   'packages/base/test/b.test.ts': testOf('sample', `fs.readFileSync('docs/guide.md')`),
-  'packages/node/test/c.test.ts': testOf('agent', 'globalThis.agent?.vault.open()'),
+  'runtime/node/test/c.test.ts': testOf('agent', 'globalThis.agent?.vault.open()'),
   'features/vault/src/index.ts': '',
   'features/vault/src/unused.ts': '',
   'features/vault/test/d.test.ts': testOf('own'),
@@ -122,7 +122,7 @@ suite('the long checks', { concurrency: 2 }, () => {
     fs.rmSync(join(root, 'features/vault/src/unused.ts'))
     assert.deepEqual(await listed(), [
       'tests: features/vault/test/d.test.ts',
-      'tests: packages/node/test/c.test.ts',
+      'tests: runtime/node/test/c.test.ts',
     ])
     // No rule covers this file, so it counts as core.
     write('features/unknown/src/index.ts', '')
@@ -152,7 +152,7 @@ suite('the long checks', { concurrency: 2 }, () => {
 
   test('a late error is not lost behind the failure of a file in the same process', async (t) => {
     const late = `setTimeout(() => { throw new Error('late') }, 50)`
-    const { log, long } = repository(t, { 'packages/node/test/c.test.ts': testOf('agent', late) })
+    const { log, long } = repository(t, { 'runtime/node/test/c.test.ts': testOf('agent', late) })
     fs.writeFileSync(`${log}.fail`, '')
     assert.equal((await long('tests')).code, 1)
     fs.rmSync(`${log}.fail`)

@@ -21,7 +21,7 @@ test('a package lies in features/ exactly if it declares a feature', () => {
 })
 
 test('of the core, only the composing packages depend on features and integrations', () => {
-  assert.equal(faultsOf('packages/node', ['vault', 'engines']), '')
+  assert.equal(faultsOf('runtime/node', ['vault', 'engines']), '')
   for (const path of ['packages/one', 'packages/authority'])
     for (const used of ['vault', 'engines']) assert.match(faultsOf(path, [used]), /must not depend/)
 })

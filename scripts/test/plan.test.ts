@@ -58,7 +58,7 @@ test('files that may get a second try share no process with tests in memory', ()
 
 test('slow tests are tagged where the plan finds them', () => {
   const sources = globSync([
-    '{packages,features,integrations,apps,lab,sdks}/*/test/**/*.ts',
+    '{packages,features,integrations,runtime,apps,lab,sdks}/*/test/**/*.ts',
     '{examples/*,lab/test}/*.ts',
     'lab/fixtures/*/*.ts',
     'sdks/compliance/*.ts',

@@ -61,7 +61,7 @@ export function buildsFor(file: string): readonly string[] {
       file,
     ) ||
     /^examples\/(?:model-workers|research-agent)\/.*\.e2e/.test(file) ||
-    file === 'packages/browser/test/packed.e2e.test.ts'
+    file === 'runtime/browser/test/packed.e2e.test.ts'
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
 }

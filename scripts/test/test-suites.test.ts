@@ -18,9 +18,12 @@ test('one line counts the tests that lack their suites', () => {
 
 test('the page of test suites has a row for each folder that a test names', () => {
   const exclude = (path: string) => /(?:node_modules|dist|target)$/.test(path)
-  const tests = globSync('{apps,examples,features,integrations,lab,packages}/**/*.test.ts', {
-    exclude,
-  })
+  const tests = globSync(
+    '{apps,examples,features,integrations,runtime,lab,packages}/**/*.test.ts',
+    {
+      exclude,
+    },
+  )
   const named = tests
     .map((path) => readFileSync(path, 'utf8'))
     .filter((text) => text.includes('sharedPath('))

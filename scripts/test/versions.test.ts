@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { versions } from '../programs/versions.ts'
 
 test('each program in Go or Rust is built with a version of the table', () => {
-  const folders = '{lab,scripts,{packages,features,integrations}/*/test}'
+  const folders = '{lab,scripts,{packages,features,integrations,runtime}/*/test}'
   const exclude = (path: string) => /(?:node_modules|dist|target)$/.test(path)
   const modules = globSync(`${folders}/**/go.mod`, { exclude }).map((path) => ({
     path,

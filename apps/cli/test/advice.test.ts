@@ -11,12 +11,12 @@ const root = resolve(import.meta.dirname, '../../..')
 
 /** The first group of each match in the sources, outside of comments, with its file. */
 function advised(pattern: RegExp): [advice: string, file: string][] {
-  return globSync('{apps,packages,features,integrations}/*/src/**/*.ts', { cwd: root }).flatMap(
-    (file) => {
-      const code = readFileSync(join(root, file), 'utf8').replace(/^ *(?:\/?\*|\/\/).*/gm, '')
-      return [...code.matchAll(pattern)].map(([, advice = '']): [string, string] => [advice, file])
-    },
-  )
+  return globSync('{apps,packages,features,integrations,runtime}/*/src/**/*.ts', {
+    cwd: root,
+  }).flatMap((file) => {
+    const code = readFileSync(join(root, file), 'utf8').replace(/^ *(?:\/?\*|\/\/).*/gm, '')
+    return [...code.matchAll(pattern)].map(([, advice = '']): [string, string] => [advice, file])
+  })
 }
 
 test('every command that a message advises exists, with its options', {

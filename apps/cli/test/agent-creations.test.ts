@@ -10,7 +10,7 @@ const root = resolve(import.meta.dirname, '../../..')
 
 test('whatever creates an agent belongs to a way to start that is tried', () => {
   const creation = /await (?:\w+\.)?(?:createAgent\w*|startDaemon)\(/
-  const found = globSync('{apps,features,integrations,packages}/*/src/**/*.ts', {
+  const found = globSync('{apps,features,integrations,runtime,packages}/*/src/**/*.ts', {
     cwd: root,
   }).filter((path) =>
     readFileSync(join(root, path), 'utf8')

@@ -110,7 +110,7 @@ test('to import a package does nothing, so that bundlers may leave out what is n
   tags: ['slow'],
 }, async () => {
   verifies('R156')
-  const paths = globSync('{packages,features,integrations}/*/package.json', { cwd: root })
+  const paths = globSync('{packages,features,integrations,runtime}/*/package.json', { cwd: root })
   assert.ok(paths.length > 15)
   for (const path of paths)
     assert.equal(JSON.parse(readFileSync(join(root, path), 'utf8')).sideEffects, false, path)

@@ -33,18 +33,20 @@ test('no key gets into the image, and everything does that it is built from', ()
     'alice/agent.key',
     'alice/trust.json',
     'apps/.myelin/trust.json',
-    'packages/node/myelin.toml',
+    'runtime/node/myelin.toml',
     'apps/cli/edge.pem',
     'ca/register.db',
     'deploy/secrets/token-pin',
     '.git/config',
-    'packages/node/node_modules/x/index.js',
-    'packages/node/tsconfig.tsbuildinfo',
+    'runtime/node/node_modules/x/index.js',
+    'runtime/node/tsconfig.tsbuildinfo',
   ])
     assert.ok(!isSent(file), file)
   const root = join(deploy, '..')
   const built = globSync(
-    ['{apps,lab,packages,features,integrations}/*/{package.json,tsconfig.json,src/**/*.ts}'],
+    [
+      '{apps,lab,packages,features,integrations,runtime}/*/{package.json,tsconfig.json,src/**/*.ts}',
+    ],
     {
       cwd: root,
     },

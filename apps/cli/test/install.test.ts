@@ -26,9 +26,9 @@ test('users get exactly the tested MessagePack, because a patch of it refuses or
 })
 
 test('the optional parts have every optional package from its tested version on, and no other', () => {
-  const peers = globSync(join(root, '{packages,features,integrations}/*/package.json')).flatMap(
-    (path) => Object.entries(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}),
-  )
+  const peers = globSync(
+    join(root, '{packages,features,integrations,runtime}/*/package.json'),
+  ).flatMap((path) => Object.entries(JSON.parse(readFileSync(path, 'utf8')).peerDependencies ?? {}))
   const listed = Object.values(optionalParts).flatMap((packages) => Object.entries(packages))
   const written = (entry: readonly unknown[]) => entry.join('@').replace('^', '')
   assert.deepEqual(new Set(listed.map(written)), new Set(peers.map(written)))

@@ -19,7 +19,7 @@ import {
 
 const root = resolve(import.meta.dirname, '../../..')
 const sources = new Map(
-  globSync('{packages,features,integrations,apps,lab}/*/src/**/*.ts', {
+  globSync('{packages,features,integrations,runtime,apps,lab}/*/src/**/*.ts', {
     cwd: root,
     exclude: ['packages/testkit/**'],
   }).map((path) => [path, readFileSync(join(root, path), 'utf8')]),

@@ -39,7 +39,9 @@ for (const sample of samples) {
     assert.ok(faults.length === 0, faults.join('\n'))
   }
   // The quick tier runs the samples of the guides, and only checks those that introduce a package.
-  const isOfPackage = /^(?:packages|features|integrations|docs\/reference\/api)\//.test(sample.page)
+  const isOfPackage = /^(?:packages|features|integrations|runtime|docs\/reference\/api)\//.test(
+    sample.page,
+  )
   if (!isRunHere || isOfPackage) test(`the sample at ${sample.place} is well-formed`, check)
   if (!isRunHere) continue
   const claim = sample.isFragment ? 'finds its imports' : 'prints what its page says'

@@ -6,8 +6,8 @@
 import { createCipheriv } from 'node:crypto'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { createAgent, registerBytes } from '../../../packages/node/src/index.ts'
 import { shmAddress } from '../../../packages/transport/src/index.ts'
+import { createAgent, registerBytes } from '../../../runtime/node/src/index.ts'
 
 const [way, role, word = ''] = process.argv.slice(2)
 /** The same bytes in both processes, which cannot be compressed. */

@@ -86,7 +86,7 @@ function checkOut(commit: string): string {
   git('worktree', 'add', '--quiet', '--detach', folder, commit)
   for (const modules of [
     'node_modules',
-    ...globSync('{packages,features,integrations}/*/node_modules', { cwd: root }),
+    ...globSync('{packages,features,integrations,runtime}/*/node_modules', { cwd: root }),
   ]) {
     if (!existsSync(dirname(join(folder, modules)))) continue
     mkdirSync(join(folder, modules))
@@ -95,7 +95,7 @@ function checkOut(commit: string): string {
   }
   const scope = join(folder, 'node_modules/@myelin')
   mkdirSync(scope)
-  for (const path of globSync('{packages,features,integrations,apps,lab}/*/package.json', {
+  for (const path of globSync('{packages,features,integrations,runtime,apps,lab}/*/package.json', {
     cwd: folder,
   }).map(dirname))
     symlinkSync(join(folder, path), join(scope, path.slice(path.indexOf('/') + 1)))

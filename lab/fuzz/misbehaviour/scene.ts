@@ -13,8 +13,8 @@ import {
   startDaemon,
 } from '@myelin/node'
 import { eventually, SeededRandom } from '@myelin/testkit'
-import { configurationOf } from '../../../packages/node/src/agent/agent-options.ts'
 import type { LastingSession } from '../../../packages/session/src/lasting-session.ts'
+import { configurationOf } from '../../../runtime/node/src/agent/agent-options.ts'
 import { datagramFence, streamFence } from './fence.ts'
 import { findingLogger } from './finding-logger.ts'
 import { Signatures } from './signatures.ts'

@@ -9,7 +9,7 @@ import { Fabric } from '@myelin/fabric'
 import { internalTypes, MessageTypes } from '@myelin/wire'
 import { answers, streams } from '../../../features/a2a/src/operations.ts'
 import { op } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../packages/node/src/door/door-offers.ts'
+import { doorOffers } from '../../../runtime/node/src/door/door-offers.ts'
 import { around } from './around.ts'
 
 const calls = [...(await doorOffers()).keys()]
@@ -71,7 +71,7 @@ export class Targets implements Disposable {
 
   /** The files that register a type or a stream, but have not: their feature is not in the scene. */
   get unused(): string[] {
-    return sources('{packages,features,integrations}/*/src/**/*.ts')
+    return sources('{packages,features,integrations,runtime}/*/src/**/*.ts')
       .filter(([file, code]) => registration.test(code) && !registersForPrograms.test(file))
       .map(([file]) => file)
       .filter((file) => !this.#files.has(file) && !registersAgain.test(file))

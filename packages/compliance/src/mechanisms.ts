@@ -31,7 +31,7 @@ export const mechanisms = {
     tests: [
       ['packages/session/test/authentication.e2e.test.ts', '…: both sides prove who they are'],
       [
-        'packages/node/test/certificates/certificates.test.ts',
+        'runtime/node/test/certificates/certificates.test.ts',
         'who shows no certificate, a foreign one or another agent’s gets no session',
       ],
     ],
@@ -50,7 +50,7 @@ export const mechanisms = {
         'a certificate limits what a role gives, and gives nothing itself',
       ],
       [
-        'packages/node/test/admission/access.test.ts',
+        'runtime/node/test/admission/access.test.ts',
         'a changed policy file takes effect on open sessions, and a broken one changes nothing',
       ],
     ],
@@ -65,7 +65,7 @@ export const mechanisms = {
         'a token is good once, also for one who restarts in between',
       ],
       [
-        'packages/node/test/certificates/enrolment.e2e.test.ts',
+        'runtime/node/test/certificates/enrolment.e2e.test.ts',
         'agents that enrolled at one authority talk, until it revokes one of them',
       ],
     ],
@@ -75,7 +75,7 @@ export const mechanisms = {
     see: 'myelin ca revoke',
     tests: [
       [
-        'packages/node/test/certificates/certificates.test.ts',
+        'runtime/node/test/certificates/certificates.test.ts',
         'a revoked agent is out of its open session, and comes back neither anew nor resumed',
       ],
       [
@@ -113,7 +113,7 @@ export const mechanisms = {
         'a … certificate of … days is renewed at its half, and never runs out',
       ],
       [
-        'packages/node/test/agent/metrics.test.ts',
+        'runtime/node/test/agent/metrics.test.ts',
         'the log warns before a certificate ends, and a metric tells how long it lasts',
       ],
     ],
@@ -142,11 +142,11 @@ export const mechanisms = {
         'a deleted entry is found and named, whether it leaves a hole or not',
       ],
       [
-        'packages/node/test/audit/agent-audit.test.ts',
+        'runtime/node/test/audit/agent-audit.test.ts',
         'an agent puts on record whom it lets in and whom it refuses, under its own key',
       ],
       [
-        'packages/node/test/audit/agent-audit.test.ts',
+        'runtime/node/test/audit/agent-audit.test.ts',
         'where the log is required and cannot be written, nobody gets in',
       ],
     ],
@@ -157,7 +157,7 @@ export const mechanisms = {
     see: 'myelin metrics',
     tests: [
       [
-        'packages/node/test/agent/metrics.test.ts',
+        'runtime/node/test/agent/metrics.test.ts',
         'handshakes are counted by who began them, how they ended and why',
       ],
       ['packages/guard/test/detectors.test.ts', 'noticed within … s as …: …'],
@@ -177,7 +177,7 @@ export const mechanisms = {
         'a restraint does what its name says, on the open session',
       ],
       [
-        'packages/node/test/admission/access.test.ts',
+        'runtime/node/test/admission/access.test.ts',
         'an agent whose key is compromised is out for good, over restarts too',
       ],
     ],

@@ -11,7 +11,7 @@ import { verifies } from '@myelin/testkit'
 verifies('R004', 'R100')
 
 const root = resolve(import.meta.dirname, '../../..')
-const sources = globSync('{packages,features,integrations}/*/src/**/*.ts', { cwd: root })
+const sources = globSync('{packages,features,integrations,runtime}/*/src/**/*.ts', { cwd: root })
   .filter((path) => !path.startsWith('packages/testkit/'))
   .sort()
 const textOf = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -68,11 +68,11 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/authority/src/replica/change-rules.ts': 'certificates and serial numbers',
   'packages/authority/src/revocation/distrust.ts': 'certificates',
   'packages/authority/src/server/enrolment-routes.ts': 'certificates',
-  'packages/browser/src/embedded/host-home.ts': 'public keys',
-  'packages/browser/src/embedded/record-file.ts':
+  'runtime/browser/src/embedded/host-home.ts': 'public keys',
+  'runtime/browser/src/embedded/record-file.ts':
     'the length and checksum at the head of the own file',
   'features/bridges/src/mqtt-inbox.ts': 'a message and its repetition, both from the broker',
-  'packages/browser/src/home/mail-journal.ts': 'the id of the own store',
+  'runtime/browser/src/home/mail-journal.ts': 'the id of the own store',
   'packages/consensus/src/pbft/members-command.ts': 'the mark of a command',
   'packages/consensus/src/pbft/pending-requests.ts': 'signed commands of members',
   'packages/consensus/src/pbft/view-changes.ts': 'signatures of members',
@@ -132,11 +132,11 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'integrations/libp2p/src/agent-key.ts': 'public keys',
   'integrations/libp2p/src/hybrid-noise.ts': 'peer ids',
   'integrations/libp2p/src/peer-key.ts': 'public keys',
-  'packages/node/src/backup/later-certificates.ts': 'certificates',
-  'packages/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
+  'runtime/node/src/backup/later-certificates.ts': 'certificates',
+  'runtime/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
   'packages/door/src/serving/piece-keys.ts': 'the constant mark of a piece',
-  'packages/node/src/health/certificate-health.ts': 'certificates',
-  'packages/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
+  'runtime/node/src/health/certificate-health.ts': 'certificates',
+  'runtime/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
   'features/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
   'features/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',
@@ -175,7 +175,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
   'features/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
   'features/shares/src/feature/view/share-users.ts': 'names of machines, for their order',
-  'packages/node/src/daemon/machines/machine-list.ts': 'names of machines, for their order',
+  'runtime/node/src/daemon/machines/machine-list.ts': 'names of machines, for their order',
   'packages/wire/src/cbor/cbor.ts': 'the keys of a map',
 }
 

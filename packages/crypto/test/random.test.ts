@@ -54,7 +54,7 @@ test('the system port fills every byte, differently each time', () => {
 
 test('no source of the packages calls Math.random, and crypto asks no generator but the port', () => {
   const root = resolve(import.meta.dirname, '../../..')
-  const sources = globSync('{packages,features,integrations}/*/src/**/*.ts', { cwd: root })
+  const sources = globSync('{packages,features,integrations,runtime}/*/src/**/*.ts', { cwd: root })
   assert.ok(sources.length > 20)
   const forbidden = /\bMath\s*\.\s*random\b/
   const inCrypto = /\b(?:randomBytes|randomFill(?:Sync)?|randomInt|randomUUID|getRandomValues)\b/

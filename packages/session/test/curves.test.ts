@@ -1,5 +1,5 @@
 // Handshakes of P-256, as agents in FIPS mode run them. The key alone chooses the curve, so these
-// tests need no provider; packages/node/test/fips has those that do.
+// tests need no provider; runtime/node/test/fips has those that do.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -8,7 +8,7 @@ import type { Use } from '@myelin/fixtures/duties/use'
 export const repository: string = resolve(import.meta.dirname, '../../../..')
 
 export async function findUses(): Promise<readonly Use[]> {
-  const paths = globSync('{packages,features,integrations}/*/test/duties.ts', {
+  const paths = globSync('{packages,features,integrations,runtime}/*/test/duties.ts', {
     cwd: repository,
   }).sort()
   const loading = paths.map((path) => import(pathToFileURL(join(repository, path)).href))

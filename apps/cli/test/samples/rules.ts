@@ -56,7 +56,8 @@ function* faultsOfImports({ page }: Sample, code: string): Generator<string> {
   const names = [...found].map(([, name = '']) => name)
   if (names.length === 0) yield 'the sample imports nothing of "myelin"'
   const isInternal =
-    /^(?:packages|features|integrations)\//.test(page) && names.some((name) => entries.has(name))
+    /^(?:packages|features|integrations|runtime)\//.test(page) &&
+    names.some((name) => entries.has(name))
   for (const name of names)
     if (!(isInternal ? entries.has(name) : Object.hasOwn(shipped, name.replace(/^myelin/, '.'))))
       yield `the package "myelin" has no entry "${name}"`
@@ -79,7 +80,9 @@ function* faultsOfFunctions(code: string): Generator<string> {
 
 function readEntries(): Map<string, string> {
   const found = new Map<string, string>()
-  for (const path of globSync('{packages,features,integrations}/*/package.json', { cwd: root })) {
+  for (const path of globSync('{packages,features,integrations,runtime}/*/package.json', {
+    cwd: root,
+  })) {
     const { name, exports } = readManifest(path)
     for (const [key, places] of Object.entries(exports))
       found.set(posix.join(name, key), posix.join(dirname(path), places.types))
