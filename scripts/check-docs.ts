@@ -183,7 +183,7 @@ function errorRows(source: string): string[] {
 /** Close codes and failure numbers stand in the protocol under the numbers that the code sends. */
 function* checkProtocolNumbers(): Generator<string> {
   const text = readFileSync(protocolPage, 'utf8')
-  for (const path of ['packages/session/src/errors.ts', 'packages/fabric/src/errors.ts']) {
+  for (const path of ['packages/session/src/errors.ts', 'packages/connections/src/errors.ts']) {
     for (const { code, number } of wireNumbers(readFileSync(path, 'utf8'))) {
       if (number === 0 || text.includes(`\n| ${number} | \`${code}\` |`)) continue
       yield `${protocolPage} does not list ${code} as ${number}`

@@ -8,7 +8,7 @@ import { after, before, test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
 import { createAgent, type NodeAgent, type PartialConfiguration } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
-import { connectionsSilentMax } from '../../packages/fabric/src/connections/limits.ts'
+import { connectionsSilentMax } from '../../packages/connections/src/limits.ts'
 import { outboxBytesMax, outboxMessagesMax } from '../../packages/fabric/src/limits.ts'
 import { closeCodes } from '../../packages/session/src/errors.ts'
 import {

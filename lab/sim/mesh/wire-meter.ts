@@ -3,7 +3,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { Simulation } from '@myelin/testkit'
-import { poolIdleMs } from '../../../packages/fabric/src/connections/limits.ts'
+import { poolIdleMs } from '../../../packages/connections/src/limits.ts'
 import { sessionCosts, wireBytesOf } from './session-costs.ts'
 
 /** The default of the setting session.heartbeatIntervalMs. */

@@ -3,22 +3,19 @@
 
 import { type Clock, type Logger, ok, type Random } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import type { Gate, Guard, SecurityLog } from '@myelin/guard'
-import type { AgentId } from '@myelin/identity'
-import type { IncomingMessage } from '@myelin/session'
-import { type MessageTypes, mailReceiptsTypeName } from '@myelin/wire'
-import { withoutTextMark } from '@myelin/wire/values'
-import type { Connections } from './connections/connections.ts'
-import type { Hiding } from './connections/hiding.ts'
-import type { Link } from './connections/links.ts'
-import type { Drain } from './drain.ts'
+import type { Connections, Drain, Hiding, Link } from '@myelin/connections'
 import {
   type FailureCode,
   failureNumbers,
   failureOfNumber,
   failureOfVerdict,
   Refusal,
-} from './errors.ts'
+} from '@myelin/connections'
+import type { Gate, Guard, SecurityLog } from '@myelin/guard'
+import type { AgentId } from '@myelin/identity'
+import type { IncomingMessage } from '@myelin/session'
+import { type MessageTypes, mailReceiptsTypeName } from '@myelin/wire'
+import { withoutTextMark } from '@myelin/wire/values'
 import { directPath } from './mailbox/direct-path.ts'
 import type { MailJudge } from './mailbox/incoming.ts'
 import { decodeMailBatch } from './mailbox/mail-codec.ts'

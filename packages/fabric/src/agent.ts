@@ -1,11 +1,9 @@
 // The interface of an agent, as programs use it.
 
+import type { CloseOptions, PeerInfo, PeerTarget } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads, MessageTypes } from '@myelin/wire'
-import type { PeerTarget } from './connections/address-book.ts'
-import type { CloseOptions } from './connections/closing.ts'
-import type { PeerInfo } from './connections/peer-info.ts'
 import type { Receipt } from './mailbox/receipt.ts'
 import type {
   AgentMail,

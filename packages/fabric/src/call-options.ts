@@ -1,10 +1,10 @@
 // The options that each call of an agent takes.
 
 import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
+import type { ConnectOptions } from '@myelin/connections'
+import { checkOptions, FabricError } from '@myelin/connections'
 import type { RequestOptions } from '@myelin/session'
-import type { ConnectOptions } from './connections/dialer.ts'
 import type { GroupOptions } from './datagrams/ports.ts'
-import { checkOptions, FabricError } from './errors.ts'
 import { mailPriorities } from './mailbox/ports.ts'
 import type {
   DeliveryOptions,

@@ -1,6 +1,19 @@
 // Assembles the parts of an agent and connects them with each other, and shuts them down in order.
 
 import { withDeadline } from '@myelin/base'
+import type { CircuitOptions, FabricError, PoolOptions } from '@myelin/connections'
+import {
+  AddressBook,
+  type CloseOptions,
+  Connections,
+  closeLinks,
+  Drain,
+  Hiding,
+  handshakesPendingMax,
+  Reception,
+  sessionsMax,
+  Targets,
+} from '@myelin/connections'
 import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -14,21 +27,10 @@ import {
 import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { type MessageTypes, messageCreditBytes } from '@myelin/wire'
 import { agentMailbox, type MailParts, takeMail } from './agent-mail.ts'
-import { AddressBook } from './connections/address-book.ts'
-import type { CircuitOptions } from './connections/circuit-breaker.ts'
-import { type CloseOptions, closeLinks } from './connections/closing.ts'
-import { Connections } from './connections/connections.ts'
-import { Hiding } from './connections/hiding.ts'
-import { handshakesPendingMax, sessionsMax } from './connections/limits.ts'
-import type { PoolOptions } from './connections/pool.ts'
-import { Reception } from './connections/reception.ts'
-import { Targets } from './connections/targets.ts'
 import { LazyDatagrams } from './datagrams/lazy-datagrams.ts'
 import type { OpenDatagrams } from './datagrams/ports.ts'
 import { DeliveryReceiver } from './delivery/delivery-receiver.ts'
 import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.ts'
-import { Drain } from './drain.ts'
-import type { FabricError } from './errors.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
 import { requestTimeoutMs } from './limits.ts'
 import type { Mailbox } from './mailbox/mailbox.ts'

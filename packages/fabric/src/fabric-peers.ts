@@ -1,21 +1,25 @@
 // The half of a fabric that finds peers and manages the sessions with them. fabric.ts adds the messages.
 
 import { is } from '@myelin/base/options'
+import type {
+  CircuitState,
+  ConnectOptions,
+  HandshakeCounts,
+  Hiding,
+  KeepOptions,
+  KnownPeer,
+  PeerEvent,
+  PeerInfo,
+  PeerTarget,
+  PoolStats,
+  Targets,
+  Traffic,
+} from '@myelin/connections'
+import { checkOptions, FabricError, infoOf } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, Session, SessionErrorCode } from '@myelin/session'
 import { accessTypeName, introductionsTypeName, type MessageTypes } from '@myelin/wire'
 import { broadcastRules, connectRules } from './call-options.ts'
-import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
-import type { CircuitState } from './connections/circuit-breaker.ts'
-import type { ConnectOptions } from './connections/dialer.ts'
-import type { HandshakeCounts } from './connections/handshake-limiter.ts'
-import type { Hiding } from './connections/hiding.ts'
-import type { KeepOptions } from './connections/keeper.ts'
-import { infoOf } from './connections/peer-events.ts'
-import type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
-import type { PoolStats } from './connections/pool.ts'
-import type { Targets } from './connections/targets.ts'
-import { checkOptions, FabricError } from './errors.ts'
 import type { FabricWorks } from './fabric-parts.ts'
 import type { AgentSessions } from './member-groups.ts'
 import type { DeliveryOptions } from './messages/message.ts'

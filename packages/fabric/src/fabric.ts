@@ -4,6 +4,8 @@
 
 import { withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
+import type { CloseOptions, Drain, PeerTarget, SideSessions } from '@myelin/connections'
+import { checkOptions, FabricError } from '@myelin/connections'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { RequestOptions, SessionStream } from '@myelin/session'
@@ -16,17 +18,12 @@ import {
   subscribeRules,
   topicReaderRules,
 } from './call-options.ts'
-import type { PeerTarget } from './connections/address-book.ts'
-import type { CloseOptions } from './connections/closing.ts'
-import type { SideSessions } from './connections/reception.ts'
 import type {
   DatagramChannel,
   GroupOptions,
   MulticastGroup,
   OwnedGroup,
 } from './datagrams/ports.ts'
-import type { Drain } from './drain.ts'
-import { checkOptions, FabricError } from './errors.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
 import { FabricPeers } from './fabric-peers.ts'
 import { mailSender, requireRecipient, type SendMail } from './mail-sender.ts'

@@ -2,9 +2,9 @@
 // a handler may have begun goes to no other peer, unless the caller has said that it is repeatable.
 
 import { type Clock, isError, MyelinError, RecentMap, stoppable, withDeadline } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { RequestFailure, type RequestOptions } from '@myelin/session'
-import { FabricError } from './errors.ts'
 import type { Fabric } from './fabric.ts'
 import {
   failoverAvoidedMax,

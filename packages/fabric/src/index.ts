@@ -22,20 +22,38 @@
  */
 
 export { type BackoffOptions, backoffMs } from '@myelin/base'
+export type {
+  HandshakeCounts,
+  PeerEvent,
+  PeerInfo,
+  PeerTarget,
+  PoolStats,
+  Traffic,
+} from '@myelin/connections'
+export {
+  AddressBook,
+  type CloseOptions,
+  closeRules,
+  FabricError,
+  type FabricErrorCode,
+  failureOfNumber,
+  holeTransportName,
+  isCallable,
+  isIndirect,
+  isNearAddress,
+  Keeper,
+  type KeepOptions,
+  type KnownPeer,
+  messageLimitText,
+  onlyCamouflagedEntry,
+  onlyMixesEntry,
+  parseRelayAddress,
+  Refusal,
+  relayAddressText,
+  tunnelTransportName,
+} from '@myelin/connections'
 export type { Agent } from './agent.ts'
 export { judgeOf } from './agent-mail.ts'
-export type { PeerTarget } from './connections/address-book.ts'
-export { AddressBook, type KnownPeer } from './connections/address-book.ts'
-export { type CloseOptions, closeRules } from './connections/closing.ts'
-export { holeTransportName, isIndirect, tunnelTransportName } from './connections/detours.ts'
-export type { HandshakeCounts } from './connections/handshake-limiter.ts'
-export { Keeper, type KeepOptions } from './connections/keeper.ts'
-export { messageLimitText } from './connections/message-limit.ts'
-export { isNearAddress } from './connections/near-address.ts'
-export type { PeerEvent, PeerInfo, Traffic } from './connections/peer-info.ts'
-export type { PoolStats } from './connections/pool.ts'
-export { isCallable, onlyCamouflagedEntry, onlyMixesEntry } from './connections/record-entries.ts'
-export { parseRelayAddress, relayAddressText } from './connections/relay-address.ts'
 export type {
   ContractCalls,
   ContractHandle,
@@ -53,7 +71,6 @@ export type {
   MulticastGroup,
   OwnedGroup,
 } from './datagrams/ports.ts'
-export { FabricError, type FabricErrorCode, failureOfNumber, Refusal } from './errors.ts'
 export { type AboutHandler, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
 export type { Expulsion } from './fabric-peers.ts'

@@ -2,6 +2,8 @@
 // messages, acknowledgements and datagrams go to the parts that handle them.
 
 import { emptyBytes, type Result } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
+import { failureNumbers } from '@myelin/connections'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, SessionHandlers } from '@myelin/session'
@@ -18,13 +20,10 @@ import {
   publicationTypeName,
   subscriptionsTypeName,
 } from '@myelin/wire'
-import type { Connections } from './connections/connections.ts'
-import type { Link } from './connections/links.ts'
 import type { LazyDatagrams } from './datagrams/lazy-datagrams.ts'
 import { decodeDeliveryAck } from './delivery/delivery-codec.ts'
 import { type DeliveryReceiver, endBadSession } from './delivery/delivery-receiver.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
-import { failureNumbers } from './errors.ts'
 import type { Dispatcher, RunRoute } from './messages/dispatcher.ts'
 import { Pacer, type PacerParts } from './messages/pacer.ts'
 import { isPosition, positionBytes } from './topics/position-codec.ts'

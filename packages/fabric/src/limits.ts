@@ -1,7 +1,7 @@
 // The limits of this package. Names end in their unit.
 
 import { assertLimits, mib, packetPayloadBytesMax } from '@myelin/base'
-import { poolIdleMs } from './connections/limits.ts'
+import { poolIdleMs } from '@myelin/connections'
 
 /** Message types with a handler or a reader. */
 export const handledTypesMax = 1024

@@ -1,9 +1,9 @@
 /**
  * What a feature needs to send and to refuse in a session that is not one of the agent's connections.
  */
-export { type CallOptions, firstAnswer } from './connections/first-answer.ts'
-export type { SideSessions } from './connections/reception.ts'
-export { failureNumbers, isStreamReset } from './errors.ts'
+
+export type { SideSessions } from '@myelin/connections'
+export { type CallOptions, failureNumbers, firstAnswer, isStreamReset } from '@myelin/connections'
 export { originOf } from './messages/handler-input.ts'
 export {
   ask,

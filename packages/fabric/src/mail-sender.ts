@@ -1,8 +1,7 @@
 // Puts what the program sends as mail into the outbox, once its recipient is known and may have it.
 
+import { checkOptions, type PeerTarget } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { PeerTarget } from './connections/address-book.ts'
-import { checkOptions } from './errors.ts'
 import type { FabricParts, FabricWorks } from './fabric-parts.ts'
 import { type MailOptions, mailRules } from './mailbox/mail-options.ts'
 import type { Receipt } from './mailbox/receipt.ts'

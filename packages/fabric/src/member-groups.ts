@@ -1,11 +1,15 @@
 // The groups of members that an agent has, by what you do with them.
 
+import type {
+  KeepOptions,
+  KnownPeer,
+  PeerEvent,
+  PeerTarget,
+  PoolStats,
+  Traffic,
+} from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
-import type { KnownPeer, PeerTarget } from './connections/address-book.ts'
-import type { KeepOptions } from './connections/keeper.ts'
-import type { PeerEvent, Traffic } from './connections/peer-info.ts'
-import type { PoolStats } from './connections/pool.ts'
 import type { ContractMail, ContractTopics } from './contracts/contract-calls.ts'
 import type {
   DatagramChannel,

@@ -2,6 +2,8 @@
 // path and the delivery guarantee that the options ask for.
 
 import type { Clock } from '@myelin/base'
+import type { Connections, Link, Targets } from '@myelin/connections'
+import { checkOptions, FabricError } from '@myelin/connections'
 import type { Guard } from '@myelin/guard'
 import {
   AnswerReader,
@@ -17,11 +19,7 @@ import {
   sendManyRules,
   streamRules,
 } from './call-options.ts'
-import type { Connections } from './connections/connections.ts'
-import type { Link } from './connections/links.ts'
-import type { Targets } from './connections/targets.ts'
 import type { DeliverySender } from './delivery/delivery-sender.ts'
-import { checkOptions, FabricError } from './errors.ts'
 import type { CircuitPath } from './messages/circuit-path.ts'
 import { offerEarly } from './messages/early.ts'
 import type {

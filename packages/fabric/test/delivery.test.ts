@@ -6,7 +6,7 @@ import { SecurityLog } from '@myelin/guard'
 import { AgentKeys } from '@myelin/identity'
 import { type IncomingMessage, SessionError } from '@myelin/session'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import type { Link } from '../src/connections/links.ts'
+import type { Link } from '../../connections/src/links.ts'
 import {
   decodeDelivery,
   decodeDeliveryAck,

@@ -6,7 +6,7 @@ import { systemClock, systemRandom } from '@myelin/base/system'
 import type { Mail, MailBatch } from '@myelin/fabric'
 import { AgentKeys } from '@myelin/identity'
 import type { RequestOptions } from '@myelin/session'
-import type { Link } from '../src/connections/links.ts'
+import type { Link } from '../../connections/src/links.ts'
 import { directPath } from '../src/mailbox/direct-path.ts'
 
 const [alice, bob] = [AgentKeys.generate(systemRandom), AgentKeys.generate(systemRandom)]

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { HolePorts } from '@myelin/fabric'
 import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
 import { type DatagramSocket, udp, udpAddress } from '@myelin/transport'
-import { placeOf } from '../src/connections/places.ts'
+import { placeOf } from '../../connections/src/places.ts'
 import { type HolePort, holeByte } from '../src/holes/hole-ports.ts'
 
 const id = new Uint8Array(8).fill(1)

@@ -4,7 +4,7 @@
 import { TokenBucket } from '@myelin/base'
 import { type LinkQuality, Simulation } from '@myelin/testkit'
 import { type DatagramHandlers, type DatagramTransport, udpAddress } from '@myelin/transport'
-import { placeOf } from '../src/connections/places.ts'
+import { placeOf } from '../../connections/src/places.ts'
 import { Hole } from '../src/holes/hole.ts'
 import { HolePorts } from '../src/holes/hole-ports.ts'
 import { guessRate } from '../src/holes/limits.ts'

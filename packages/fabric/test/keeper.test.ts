@@ -4,7 +4,7 @@ import { systemRandom } from '@myelin/base/system'
 import { Keeper, type PeerEvent } from '@myelin/fabric'
 import { AgentKeys } from '@myelin/identity'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { connectAttemptMs, stableSessionMs } from '../src/connections/limits.ts'
+import { connectAttemptMs, stableSessionMs } from '../../connections/src/limits.ts'
 
 verifies('R087')
 

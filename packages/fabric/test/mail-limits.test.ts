@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MailWorld } from '@myelin/fixtures/mail/mail-world'
-import { roleHint } from '../src/errors.ts'
+import { roleHint } from '../../connections/src/errors.ts'
 import { mailEpochsMax, mailHeldMax, mailRefusalsMax } from '../src/mailbox/limits.ts'
 import type { Mail } from '../src/mailbox/ports.ts'
 import { openReceipts } from '../src/mailbox/receipts.ts'

@@ -3,7 +3,7 @@ import { mock, test } from 'node:test'
 import type { Gate } from '@myelin/guard'
 import type { Session } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
-import { Link } from '../src/connections/links.ts'
+import { Link } from '../../connections/src/links.ts'
 import { roomOf } from '../src/messages/room.ts'
 
 interface Peer {

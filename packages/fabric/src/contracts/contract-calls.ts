@@ -7,8 +7,8 @@ import type {
   HandlerOutput,
   HandlerPayload,
 } from '@myelin/base/contracts'
+import type { PeerTarget } from '@myelin/connections'
 import type { RequestOptions } from '@myelin/session'
-import type { PeerTarget } from '../connections/address-book.ts'
 import type { ReaderOptions, TakenMail } from '../mailbox/reader.ts'
 import type { Receipt } from '../mailbox/receipt.ts'
 import type { BroadcastOutcome } from '../messages/audience.ts'

@@ -12,6 +12,7 @@ import {
 } from '@myelin/base/contracts'
 import { warnOnce } from '@myelin/base/options'
 import { outgoingValue } from '@myelin/base/outgoing-value'
+import { FabricError, Refusal } from '@myelin/connections'
 import {
   builtInTypes,
   jsonType,
@@ -19,7 +20,6 @@ import {
   type MessageTypes,
   WireError,
 } from '@myelin/wire'
-import { FabricError, Refusal } from '../errors.ts'
 import type { HandlerInput, Received } from '../messages/message.ts'
 import { isStreamOfValues } from '../messages/streamed-answer.ts'
 

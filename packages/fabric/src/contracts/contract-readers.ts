@@ -2,7 +2,7 @@
 
 import { AsyncQueue } from '@myelin/base'
 import type { Contract } from '@myelin/base/contracts'
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import { readerQueueMax } from '../limits.ts'
 import type { TakenMail } from '../mailbox/reader.ts'
 import type { HandlerInput } from '../messages/message.ts'

@@ -9,11 +9,11 @@
 
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
+import { FabricError } from '@myelin/connections'
 import type { Gate, TokenBucket } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { DatagramOpener, DatagramSealer, type PlainSuite } from '@myelin/session'
 import type { MessageType } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { Arrivals } from './arrivals.ts'
 import {
   addressFrames,

@@ -3,11 +3,6 @@
 // forged addresses costs one map lookup each.
 
 import { describeError, withDeadline } from '@myelin/base'
-import { TokenBucket } from '@myelin/guard'
-import type { AgentId } from '@myelin/identity'
-import { type IncomingMessage, RequestFailure, type Session, suiteCiphers } from '@myelin/session'
-import type { DatagramSocket } from '@myelin/transport'
-import { datagramControlTypeName, type MessageType } from '@myelin/wire'
 import {
   FabricError,
   type FailureCode,
@@ -15,7 +10,12 @@ import {
   failureOfNumber,
   failureOfVerdict,
   hiddenError,
-} from '../errors.ts'
+} from '@myelin/connections'
+import { TokenBucket } from '@myelin/guard'
+import type { AgentId } from '@myelin/identity'
+import { type IncomingMessage, RequestFailure, type Session, suiteCiphers } from '@myelin/session'
+import type { DatagramSocket } from '@myelin/transport'
+import { datagramControlTypeName, type MessageType } from '@myelin/wire'
 import { requireAllowed } from '../messages/posting.ts'
 import { begin, Channel } from './channel.ts'
 import {

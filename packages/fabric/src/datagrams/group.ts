@@ -4,6 +4,7 @@
 // after restarts.
 
 import type { Clock, Logger, Timer } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -14,7 +15,6 @@ import {
 } from '@myelin/session'
 import type { DatagramSocket } from '@myelin/transport'
 import type { MessageType } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { Arrivals } from './arrivals.ts'
 import { groupDatagram, groupHeaderBytes, groupKind, idOf } from './frames.ts'
 import { Inbox } from './inbox.ts'

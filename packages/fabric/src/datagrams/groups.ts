@@ -1,5 +1,6 @@
 // The multicast groups of an agent: those that it owns and those that it has joined.
 
+import { FabricError, type FailureCode, failureNumbers } from '@myelin/connections'
 import { isFipsMode, refuseInFipsMode, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, PlainSuite } from '@myelin/session'
@@ -9,7 +10,6 @@ import {
   type MessageType,
   messageTypeNameBytesMax,
 } from '@myelin/wire'
-import { FabricError, type FailureCode, failureNumbers } from '../errors.ts'
 import {
   channelIdBytes,
   type DatagramControl,

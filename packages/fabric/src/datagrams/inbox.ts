@@ -3,7 +3,7 @@
 
 import { AsyncQueue, type Logger } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import { datagramsWaitingMax, waitingBytesMax } from './limits.ts'
 
 export class Inbox<Item> {

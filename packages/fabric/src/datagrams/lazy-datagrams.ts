@@ -2,10 +2,10 @@
 // channel or group is asked for, or a peer asks for one.
 
 import { describeError } from '@myelin/base'
+import { FabricError, failureNumbers } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { MessageType } from '@myelin/wire'
-import { FabricError, failureNumbers } from '../errors.ts'
 import type {
   DatagramChannel,
   DatagramEndpoint,

@@ -2,9 +2,9 @@
 // replaced in time.
 
 import type { Clock } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import { DatagramBatch, type DatagramSealer } from '@myelin/session'
 import { varintLength } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { datagramBytesPerKeyMax } from './limits.ts'
 
 export interface OutboxParts {

@@ -1,8 +1,8 @@
 // Turns the addresses that a peer has named into routes. An address that is named here receives a
 // few challenges at most; multicast and broadcast addresses receive nothing.
 
+import { isNearAddress } from '@myelin/connections'
 import { type UdpEndpoint, udpAddress, udpEndpoint } from '@myelin/transport'
-import { isNearAddress } from '../connections/near-address.ts'
 import { addressesMax } from './limits.ts'
 import type { Route } from './paths.ts'
 

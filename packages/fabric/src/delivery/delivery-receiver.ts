@@ -7,11 +7,11 @@
 // total.
 
 import type { Clock } from '@myelin/base'
+import type { Link } from '@myelin/connections'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { type IncomingMessage, SessionError } from '@myelin/session'
 import { deliveryAckTypeName } from '@myelin/wire'
-import type { Link } from '../connections/links.ts'
 import * as limits from '../limits.ts'
 import type { Deliverable } from '../messages/deliverable.ts'
 import {

@@ -8,11 +8,11 @@
 // buffer to restore the order.
 
 import { type Clock, emptyBytes, type Random } from '@myelin/base'
+import type { Link } from '@myelin/connections'
+import { FabricError, failureOfNumber, isTooLarge } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { SessionError } from '@myelin/session'
 import { deliveryTypeName } from '@myelin/wire'
-import type { Link } from '../connections/links.ts'
-import { FabricError, failureOfNumber, isTooLarge } from '../errors.ts'
 import * as limits from '../limits.ts'
 import {
   type DeliveryAck,

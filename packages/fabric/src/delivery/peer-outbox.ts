@@ -2,8 +2,8 @@
 
 import { hexEncode, type Timer } from '@myelin/base'
 import { progressBytesPerSecondMin } from '@myelin/base/progress'
+import type { Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { Link } from '../connections/links.ts'
 
 /** One message until its end. */
 export interface Pending {

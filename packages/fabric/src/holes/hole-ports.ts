@@ -5,9 +5,8 @@
 //   14 · id(8) · encrypted datagram (docs/reference/session-protocol.md §12)
 
 import { latin1Decode } from '@myelin/base'
+import { FabricError, type Family, placeOf, wildcards } from '@myelin/connections'
 import { type DatagramSocket, type DatagramTransport, udpAddress } from '@myelin/transport'
-import { type Family, placeOf, wildcards } from '../connections/places.ts'
-import { FabricError } from '../errors.ts'
 import { packetBytesMax } from './limits.ts'
 
 export const holeByte = 14

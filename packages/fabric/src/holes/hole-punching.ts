@@ -3,12 +3,10 @@
 // other answers with its own, and both probe. The session then moves without losing a message.
 
 import { type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
+import type { PeerEvent } from '@myelin/connections'
+import { type Family, isIndirect, isProbed, placeOf, Refusal } from '@myelin/connections'
 import { hkdfExtract, wipe } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
-import { isIndirect } from '../connections/detours.ts'
-import type { PeerEvent } from '../connections/peer-info.ts'
-import { type Family, isProbed, placeOf } from '../connections/places.ts'
-import { Refusal } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import type { Received } from '../messages/message.ts'
 import { Hole } from './hole.ts'

@@ -2,6 +2,7 @@
 // works on every system and without QUIC (docs/decisions/0028-hole-punching.md).
 
 import type { Clock, Timer } from '@myelin/base'
+import { holeTransportName } from '@myelin/connections'
 import {
   type ByteStream,
   type MessageEvents,
@@ -10,7 +11,6 @@ import {
   TransportError,
   type TransportErrorCode,
 } from '@myelin/transport'
-import { holeTransportName } from '../connections/detours.ts'
 import type { Hole } from './hole.ts'
 import type { StreamFrame } from './hole-frames.ts'
 import { keepAliveMs, lingerMs, resendMsMin, silenceMsMax, stallProbeMs } from './limits.ts'

@@ -1,13 +1,13 @@
 // The transport of sessions through holes. It has no addresses of its own: it dials an address only
 // while a hole to it is open and unused, and accepts the holes that peers have asked for.
 
+import { holeTransportName } from '@myelin/connections'
 import {
   type ByteStream,
   type Listener,
   type StreamTransport,
   TransportError,
 } from '@myelin/transport'
-import { holeTransportName } from '../connections/detours.ts'
 
 /** What an agent listens on to accept sessions through holes. It is not announced. */
 export const holesAddress = '/punched'

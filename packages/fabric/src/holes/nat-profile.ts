@@ -1,10 +1,9 @@
 // How this agent looks from outside: the type of its NAT, and the offer that it makes to a peer.
 
 import type { Clock, Random } from '@myelin/base'
+import type { PeerInfo } from '@myelin/connections'
+import { type Family, isNearAddress, isPrivate, isProbed, placeOf } from '@myelin/connections'
 import { udpAddress } from '@myelin/transport'
-import { isNearAddress } from '../connections/near-address.ts'
-import type { PeerInfo } from '../connections/peer-info.ts'
-import { type Family, isPrivate, isProbed, placeOf } from '../connections/places.ts'
 import type { Fabric } from '../fabric.ts'
 import { secretBytes } from './hole-cipher.ts'
 import { type Observe, type Offer, observeType } from './hole-messages.ts'

@@ -1,6 +1,6 @@
 // Names the kind of NAT in front of an agent, with the classes of RFC 3489 §5.
 
-import { placeOf } from '../connections/places.ts'
+import { placeOf } from '@myelin/connections'
 import { reasonOf } from './reason.ts'
 import { isStrangerLetIn, type Survey, type SurveyParts, surveyPort } from './survey.ts'
 

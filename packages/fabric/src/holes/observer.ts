@@ -3,9 +3,8 @@
 // enough to see whether a router changes the port with the destination (RFC 5780 §4.3).
 
 import type { Clock } from '@myelin/base'
+import { isProbed, type Place, Refusal } from '@myelin/connections'
 import { udpAddress } from '@myelin/transport'
-import { isProbed, type Place } from '../connections/places.ts'
-import { Refusal } from '../errors.ts'
 import { HoleCipher, type Path } from './hole-cipher.ts'
 import type { HoleFrame } from './hole-frames.ts'
 import type { Observe } from './hole-messages.ts'

@@ -7,8 +7,8 @@
 //   stable        random          and random ports, while the peer opens many (birthday paradox)
 
 import { type Clock, type Random, sleep, type TokenBucket } from '@myelin/base'
+import { isProbed, type Place, placeOf } from '@myelin/connections'
 import { udpAddress } from '@myelin/transport'
-import { isProbed, type Place, placeOf } from '../connections/places.ts'
 import type { Hole } from './hole.ts'
 import type { Path } from './hole-cipher.ts'
 import type { Offer } from './hole-messages.ts'

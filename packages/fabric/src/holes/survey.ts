@@ -2,10 +2,9 @@
 // how the router chooses ports, and whom it lets in (RFC 5780 §4.3 and §4.4).
 
 import { type Clock, type Random, sleep, withDeadline } from '@myelin/base'
+import { FabricError, isProbed, type Place, placeOf } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { udpAddress } from '@myelin/transport'
-import { isProbed, type Place, placeOf } from '../connections/places.ts'
-import { FabricError } from '../errors.ts'
 import { HoleCipher, secretBytes } from './hole-cipher.ts'
 import type { Mapping, Observe } from './hole-messages.ts'
 import type { HolePort } from './hole-ports.ts'

@@ -3,6 +3,7 @@
 // goes to the fabric unchanged.
 
 import { checkedVerdict, describeError } from '@myelin/base'
+import { checkOptions, FabricError } from '@myelin/connections'
 import { isFeatureType } from '@myelin/wire'
 import {
   broadcastRules,
@@ -10,7 +11,6 @@ import {
   publishRules,
   topicReaderRules,
 } from '../call-options.ts'
-import { checkOptions, FabricError } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import type { MailOptions } from '../mailbox/mail-options.ts'
 import type { ReaderOptions } from '../mailbox/reader.ts'

@@ -1,6 +1,6 @@
 // The programs of one agent. Each gets a `LocalProgram`, through which it reaches the others.
 
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import type { Fabric } from '../fabric.ts'
 import { loopbacksUnreadMax } from '../limits.ts'
 import type { Deliverable } from '../messages/deliverable.ts'

@@ -2,6 +2,8 @@
 // the agent's connections. Because it is a real session, order, flow control, size limits, deadlines,
 // cancellation and streams are those of any peer. It is opened when the program first needs it.
 
+import type { Connections } from '@myelin/connections'
+import { FabricError, Link } from '@myelin/connections'
 import type { Gate } from '@myelin/guard'
 import {
   acceptSession,
@@ -14,12 +16,9 @@ import {
 } from '@myelin/session'
 import { type ByteStream, MemoryNetwork, memory } from '@myelin/transport'
 import { deliveryTypeName } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import { Link } from '../connections/links.ts'
 import { decodeDeliveryAck } from '../delivery/delivery-codec.ts'
 import { DeliveryReceiver } from '../delivery/delivery-receiver.ts'
 import { DeliverySender } from '../delivery/delivery-sender.ts'
-import { FabricError } from '../errors.ts'
 import type { Fabric } from '../fabric.ts'
 import { type Letter, postToAudience } from '../messages/audience.ts'
 import type { Deliverable } from '../messages/deliverable.ts'

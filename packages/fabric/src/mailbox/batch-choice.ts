@@ -1,9 +1,9 @@
 // Chooses the next batch for a recipient, and its path. Mail that can never leave is given up here.
 
 import type { Clock } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import { type AgentId, sealedMailBytesMax } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'

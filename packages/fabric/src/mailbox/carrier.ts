@@ -3,8 +3,8 @@
 // better path.
 
 import { atEndOfTurn, backoffMs, describeError, type Logger, type Random } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { BatchChoice, type BatchChoiceParts, isSession } from './batch-choice.ts'
 import { type Flight, roomOf, withoutFlying } from './flights.ts'
 import * as limits from './limits.ts'

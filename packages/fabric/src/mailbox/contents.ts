@@ -2,9 +2,8 @@
 // that had failed accepts mail again.
 
 import type { Clock, Logger, Random } from '@myelin/base'
+import type { Drain, Hiding } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { Hiding } from '../connections/hiding.ts'
-import type { Drain } from '../drain.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { InboxQuota, type QuotaOptions } from './inbox-quota.ts'
 import { IncomingMail, type MailCounts } from './incoming.ts'

@@ -2,10 +2,10 @@
 // The session proves both agents, so the mails need no signature.
 
 import type { Clock } from '@myelin/base'
+import type { Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { mailTypeName } from '@myelin/wire'
-import type { Link } from '../connections/links.ts'
 import { mailBatchBytesMax, mailDirectWaitMs } from './limits.ts'
 import { encodeMailBatch } from './mail-codec.ts'
 import type { MailBatch, MailPath, PathState } from './ports.ts'

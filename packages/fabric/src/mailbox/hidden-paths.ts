@@ -1,7 +1,7 @@
 // What the rule of hiding means for mail, and the hiding paths that receipts and dead letters keep.
 
+import type { Hiding } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { Hiding } from '../connections/hiding.ts'
 import type { PathWish } from './path-choice.ts'
 import { type MailPathName, type MailStore, mailPathNames } from './ports.ts'
 

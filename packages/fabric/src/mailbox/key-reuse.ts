@@ -1,7 +1,7 @@
 // Tells a caller that its mail is not delivered, because other content has used its idempotency key.
 
 import { hexEncode } from '@myelin/base'
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import type { Mail } from './ports.ts'
 import type { ReceiptEntry } from './receipts.ts'
 

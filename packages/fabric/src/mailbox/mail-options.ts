@@ -1,8 +1,8 @@
 // The options for one mail, and their checks.
 
 import { is, type OptionRules } from '@myelin/base/options'
+import { FabricError } from '@myelin/connections'
 import type { Priority } from '@myelin/session'
-import { FabricError } from '../errors.ts'
 import * as limits from './limits.ts'
 import type { PathWish } from './path-choice.ts'
 import { mailPathNames, mailPriorities, receiptLevels, type WantedReceipt } from './ports.ts'

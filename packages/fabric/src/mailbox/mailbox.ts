@@ -3,9 +3,9 @@
 
 import { atEndOfTurn, checkedPredicate, equalBytes, RecentMap } from '@myelin/base'
 import { is } from '@myelin/base/options'
+import { checkOptions } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { checkOptions } from '../errors.ts'
 import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import { explainMail, nextPathsOf } from './explanation.ts'

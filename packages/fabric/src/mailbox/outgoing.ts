@@ -3,10 +3,10 @@
 // repeated numbers.
 
 import { atEndOfTurn, type Clock, type Logger, type Random, withDeadline } from '@myelin/base'
+import { checkOptions, FabricError } from '@myelin/connections'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { checkOptions, FabricError } from '../errors.ts'
 import { isSession, type MailRefusal } from './batch-choice.ts'
 import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'

@@ -1,8 +1,8 @@
 // Chooses the path for mail: the cheapest one that reaches the recipient now. The choice is made for
 // every batch, so mail returns to a better path as soon as that works again.
 
+import { hiddenError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { hiddenError } from '../errors.ts'
 import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
 import type { OwnMail } from './own-mail.ts'
 import { type PathFaults, tooLargeForPath } from './path-faults.ts'

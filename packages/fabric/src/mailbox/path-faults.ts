@@ -2,7 +2,7 @@
 // too large for a path.
 
 import type { Clock } from '@myelin/base'
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import { mailOversizeMs } from './limits.ts'
 import type { MailPath } from './ports.ts'
 

@@ -3,10 +3,10 @@
 // again.
 
 import { type Clock, checkedPredicate, equalBytes, hexEncode } from '@myelin/base'
+import type { Drain } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
-import type { Drain } from '../drain.ts'
-import { FabricError } from '../errors.ts'
 import {
   type MessageEnds,
   type MessageOutcome,

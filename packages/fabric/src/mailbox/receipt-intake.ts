@@ -2,8 +2,8 @@
 // outbox. Forged and repeated receipts change nothing and are reported.
 
 import { type Clock, equalBytes } from '@myelin/base'
+import { FabricError, roleHint } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { FabricError, roleHint } from '../errors.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { isOfOtherContent, keyReused } from './key-reuse.ts'
 import type { MailStore } from './ports.ts'

@@ -6,6 +6,7 @@
 
 import { ByteReader, concatBytes, equalBytes, err, hexEncode, ok, type Result } from '@myelin/base'
 import { is } from '@myelin/base/options'
+import { checkOptions } from '@myelin/connections'
 import {
   ed25519SignatureBytes,
   merkleHashBytes,
@@ -15,7 +16,6 @@ import {
   verifyEd25519,
 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import { checkOptions } from '../errors.ts'
 import { receiptProofHashesMax, receiptsSignedMax } from './limits.ts'
 import type { Mail, ReceiptLevel } from './ports.ts'
 import { receiptLevels } from './ports.ts'

@@ -1,8 +1,8 @@
 // The recipients that an outbox holds in memory. One that has confirmed all its mail is forgotten
 // when others come, and its numbers are read from the store if it gets mail again.
 
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
 import { mailRecipientsIdle, mailRecipientsMax } from './limits.ts'
 import { type MailStore, mailPriorities } from './ports.ts'
 import { adoptLane, laneOf, type Recipient, recipientOf, releaseRecipient } from './recipient.ts'

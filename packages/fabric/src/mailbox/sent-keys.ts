@@ -3,8 +3,8 @@
 // the outbox.
 
 import { base64Decode, base64Encode, type Clock, hexEncode } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
 import { mailKeysMax } from './limits.ts'
 import { type Mail, type MailStore, mailPriorities, type WantedReceipt } from './ports.ts'
 import { openReceipt, type Receipt, reaches } from './receipt.ts'

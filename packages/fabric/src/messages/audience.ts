@@ -3,10 +3,9 @@
 // does it here or with `postToAudience`, so that the gate of each peer decides.
 
 import { type Clock, describeError } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
-import { FabricError } from '../errors.ts'
 import type { DeliveryOptions } from './message.ts'
 import { requireAllowed } from './posting.ts'
 import { passedOver, roomOf, whenDrained } from './room.ts'

@@ -2,10 +2,10 @@
 // those of @myelin/node (docs/guides/onion-routing.md). An agent without them refuses such messages instead of sending them in the open.
 
 import { type Clock, describeError, withDeadline } from '@myelin/base'
+import type { Link } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
-import type { Link } from '../connections/links.ts'
-import { FabricError } from '../errors.ts'
 import { sessionCarriage } from '../mailbox/direct-path.ts'
 import type { MailPath } from '../mailbox/ports.ts'
 

@@ -1,9 +1,15 @@
 // A message as the dispatcher takes it, and how its sender gets an answer or a failure.
 
 import { type ErrorReason, emptyBytes } from '@myelin/base'
+import {
+  FabricError,
+  type FailureCode,
+  failureNumbers,
+  isTooLarge,
+  Refusal,
+} from '@myelin/connections'
 import type { IncomingMessage, ServedRequest } from '@myelin/session'
 import { type MessageTypes, WireError } from '@myelin/wire'
-import { FabricError, type FailureCode, failureNumbers, isTooLarge, Refusal } from '../errors.ts'
 import { TypedReply } from './message.ts'
 
 /** What is known about the caller of a request. */

@@ -3,6 +3,14 @@
 // and its flow-control credit is always returned.
 
 import { AsyncQueue, type Clock, emptyBytes, err, type Logger, type Result } from '@myelin/base'
+import type { Drain } from '@myelin/connections'
+import {
+  FabricError,
+  type FailureCode,
+  failureOfVerdict,
+  isStreamReset,
+  Refusal,
+} from '@myelin/connections'
 import { containedFault, type Gate, type SecurityLog, type Verdict } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, Priority, SessionStream } from '@myelin/session'
@@ -14,14 +22,6 @@ import {
   type MessageTypes,
 } from '@myelin/wire'
 import { isPieceType, withoutTextMark } from '@myelin/wire/values'
-import type { Drain } from '../drain.ts'
-import {
-  FabricError,
-  type FailureCode,
-  failureOfVerdict,
-  isStreamReset,
-  Refusal,
-} from '../errors.ts'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
 import { answerFailure, type Deliverable, failureTexts, notStartedText } from './deliverable.ts'
 import { HandlerSignals, Input } from './handler-input.ts'

@@ -1,6 +1,7 @@
 // Offers a repeatable message to the handshake that it causes, so that it can leave with the first
 // packet (0-RTT). If the handshake does not take it, it is sent in the session like any other.
 
+import type { Link } from '@myelin/connections'
 import type { Guard } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type {
@@ -10,7 +11,6 @@ import type {
   RequestOptions,
   Session,
 } from '@myelin/session'
-import type { Link } from '../connections/links.ts'
 
 export interface Early {
   readonly offer: EarlyOffer

@@ -2,9 +2,9 @@
 // is made when a handler first looks at it.
 
 import type { Clock } from '@myelin/base'
+import type { Drain } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
-import type { Drain } from '../drain.ts'
 import type { Caller, Deliverable } from './deliverable.ts'
 import type { HandlerInput } from './message.ts'
 

@@ -3,11 +3,11 @@
 import type { Clock, Logger } from '@myelin/base'
 import { isError, isPromise, MyelinError } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
+import type { Drain } from '@myelin/connections'
+import { FabricError, Refusal } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
 import { isFeatureType } from '@myelin/wire'
-import type { Drain } from '../drain.ts'
-import { FabricError, Refusal } from '../errors.ts'
 import {
   answerFailure,
   closingText,

@@ -2,11 +2,11 @@
 // and keep their credit, so its `send` waits too and nothing is lost.
 
 import { BoundedQueue, type Clock, type Timer } from '@myelin/base'
+import type { Link } from '@myelin/connections'
+import { pacedLookMs } from '@myelin/connections'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
-import { pacedLookMs } from '../connections/limits.ts'
-import type { Link } from '../connections/links.ts'
 import { pacedRequestMsMax, pacedSessionsMax } from '../limits.ts'
 import type { HeldMax } from './running-handlers.ts'
 

@@ -2,13 +2,12 @@
 // message.
 
 import { readReason } from '@myelin/base'
+import { FabricError, failureOfNumber, failureOfVerdict, type Link } from '@myelin/connections'
 import type { Gate, Verdict } from '@myelin/guard'
 import { type AgentId, capabilityText } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
-import type { Link } from '../connections/links.ts'
-import { FabricError, failureOfNumber, failureOfVerdict } from '../errors.ts'
 import { batchBytesMax, batchMessagesMax } from '../limits.ts'
 import type { DeliveryOptions, Received } from './message.ts'
 

@@ -4,8 +4,8 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import { ProgressDeadline } from '@myelin/base/progress'
-import type { Link } from '../connections/links.ts'
-import { FabricError } from '../errors.ts'
+import type { Link } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import { peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
 
 export interface RoomOptions {

@@ -3,8 +3,8 @@
 // Whatever the agent has accepted already goes on, and urgent messages always pass. Mail passes
 // too, because it waits on the disk.
 
+import { FabricError } from '@myelin/connections'
 import type { Priority } from '@myelin/session'
-import { FabricError } from '../errors.ts'
 
 /** How short of memory an agent is, from not at all to its limit. */
 export type MemoryPressure = 'none' | 'moderate' | 'severe'

@@ -1,7 +1,7 @@
 // Why an agent ends a stream: the failure numbers of requests, as the codes of reset and stop.
 
+import { type FailureCode, failureNumbers, failureOfNumber, roleHint } from '@myelin/connections'
 import type { SessionStream } from '@myelin/session'
-import { type FailureCode, failureNumbers, failureOfNumber, roleHint } from '../errors.ts'
 import { failureTexts } from './deliverable.ts'
 
 /** Ends both directions, so that the peer learns the reason whether it reads or writes. */

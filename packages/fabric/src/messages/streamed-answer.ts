@@ -2,9 +2,9 @@
 // and its `finally` runs however the answer ends.
 
 import { type Clock, isBytes, sleep, type Timer } from '@myelin/base'
+import { FabricError } from '@myelin/connections'
 import type { IncomingMessage, ServedRequest } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { generatorTurnMsMax } from '../limits.ts'
 import { type Deliverable, encodeAnswer, replyError } from './deliverable.ts'
 

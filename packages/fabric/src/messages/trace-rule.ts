@@ -1,10 +1,9 @@
 // Whether a trace context may be part of a payload. That of a message travels beside its payload, and
 // the session decides about it. One inside a payload takes every path that the payload takes.
 
+import type { Connections, Hiding } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { carriesTraces } from '@myelin/session/bulk'
-import type { Connections } from '../connections/connections.ts'
-import type { Hiding } from '../connections/hiding.ts'
 import { hides } from '../mailbox/hidden-paths.ts'
 import type { Mailbox } from '../mailbox/mailbox.ts'
 

@@ -1,7 +1,7 @@
 // The three calls that end a taken message, for every kind of reader. The first call decides. A later
 // one succeeds only if it asks for the same.
 
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 
 /** How a message has ended. */
 export type MessageOutcome = 'acknowledged' | 'refused'

@@ -1,6 +1,6 @@
 /** The reader that mail, groups and retained topics share. */
 
-export { Drain } from '../drain.ts'
+export { Drain } from '@myelin/connections'
 export { type CountedEnds, ignoreEnded, type MessageEnds, messageEnds } from './ends.ts'
 export {
   joinGaps,

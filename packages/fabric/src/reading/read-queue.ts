@@ -3,8 +3,8 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
-import type { Drain } from '../drain.ts'
-import { FabricError } from '../errors.ts'
+import type { Drain } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import { readAttemptsMax } from '../mailbox/limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
 import { checkedAttempts, Reader } from './reader.ts'

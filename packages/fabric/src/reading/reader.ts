@@ -3,8 +3,8 @@
 
 import { type Clock, withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import type { Drain } from '../drain.ts'
-import { checkOptions, FabricError } from '../errors.ts'
+import type { Drain } from '@myelin/connections'
+import { checkOptions, FabricError } from '@myelin/connections'
 import { ignoreEnded, type MessageEnds } from './ends.ts'
 
 /** Options for one call of `next`. */

@@ -6,12 +6,17 @@
 //   relay-record  an agent's key (32) → its newest peer record, or nothing
 
 import { type Clock, describeError, ok } from '@myelin/base'
+import type { KnownPeer } from '@myelin/connections'
+import {
+  FabricError,
+  isTooLarge,
+  parseRelayAddress,
+  Refusal,
+  type RelayAddress,
+} from '@myelin/connections'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import type { Agent } from '../agent.ts'
-import type { KnownPeer } from '../connections/address-book.ts'
-import { parseRelayAddress, type RelayAddress } from '../connections/relay-address.ts'
-import { FabricError, isTooLarge, Refusal } from '../errors.ts'
 import { isUnderused } from '../mailbox/direct-path.ts'
 import { tooLargeForPath } from '../mailbox/path-faults.ts'
 import { relayAnswerMs } from './limits.ts'

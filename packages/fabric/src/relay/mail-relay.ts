@@ -7,11 +7,11 @@
 // A relay that is full also deletes old parcels for agents that it has ceased to serve.
 
 import { type Clock, describeError, hexEncode, type Logger, type Timer } from '@myelin/base'
+import { Refusal } from '@myelin/connections'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, agentIdOf, inspectSealedMail, type SealedMailHead } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { decodeEnvelope } from '@myelin/wire'
-import { Refusal } from '../errors.ts'
 import { mailTtlMsMax } from '../mailbox/limits.ts'
 import { type Mail, type MailStore, mailPriorities } from '../mailbox/ports.ts'
 import { type ReceiptSigner, signReceipts } from '../mailbox/receipts.ts'

@@ -3,13 +3,13 @@
 // replaces a newer one.
 
 import { base64urlDecode, base64urlEncode, type Clock } from '@myelin/base'
+import { anyPeer, type PeerRoom, peerToDrop } from '@myelin/connections'
 import {
   type AgentId,
   checkPeerRecordTime,
   decodePeerRecord,
   type PeerRecord,
 } from '@myelin/identity'
-import { anyPeer, type PeerRoom, peerToDrop } from '../connections/peer-room.ts'
 import type { MailStore } from '../mailbox/ports.ts'
 import { recordsKeptMax } from './limits.ts'
 

@@ -4,6 +4,7 @@
 // what it already has.
 
 import { type Clock, type DeadlineOptions, type Random, withDeadline } from '@myelin/base'
+import { messageLimitOf } from '@myelin/connections'
 import { sha256 } from '@myelin/crypto'
 import {
   type AgentId,
@@ -13,7 +14,6 @@ import {
   sealMail,
 } from '@myelin/identity'
 import { mailTypeName } from '@myelin/wire'
-import { messageLimitOf } from '../connections/message-limit.ts'
 import { keeperPatienceMs, keeperSlowMs } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import { isTooLargeForPath } from '../mailbox/path-faults.ts'

@@ -11,11 +11,11 @@ import {
   type Random,
   sleep,
 } from '@myelin/base'
+import type { PeerTarget } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
-import type { PeerTarget } from '../connections/address-book.ts'
-import { FabricError } from '../errors.ts'
 import { taskWaitMs } from '../limits.ts'
 import { stayInTouch } from './stay-in-touch.ts'
 

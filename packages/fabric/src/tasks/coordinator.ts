@@ -8,10 +8,10 @@
 // request with `still-working` open, so that its session is in use and it notices a loss at once.
 
 import { type Clock, checkedVerdict, emptyBytes, type Logger, type Timer } from '@myelin/base'
+import { Refusal } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
-import { Refusal } from '../errors.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
 import { type Received, reply } from '../messages/message.ts'
 import { notAccepted } from './coordinator-client.ts'

@@ -1,8 +1,8 @@
 // Coordinators and workers talk by the same message type, so its permission does not tell them apart.
 
+import { Refusal } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Agent } from '../agent.ts'
-import { Refusal } from '../errors.ts'
 
 /** Throws a `Refusal` if a peer that wants to work may send `coordination` only to hand out work. */
 export function refuseDispatcher(agent: Pick<Agent, 'peers'>, peer: AgentId): void {

@@ -1,9 +1,9 @@
 // Numbers the publications of a session. A session delivers those of one priority in order and loses
 // none, so each has the number after the one before, until the publisher sends another position.
 
+import type { Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
-import type { Link } from '../connections/links.ts'
 import type { ReadPosition } from './position-codec.ts'
 import type { PublicationHead } from './publication-codec.ts'
 import type { Progress } from './publisher-record.ts'

@@ -2,8 +2,8 @@
 // it and waits for its list. A peer that does not come is forgotten, so it delays only once.
 
 import { type Clock, withDeadline } from '@myelin/base'
+import type { Connections } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { Connections } from '../connections/connections.ts'
 import { rememberedPatternsMax, rememberedSubscribersMax, subscriberReturnMs } from '../limits.ts'
 import type { ListExchange } from './list-exchange.ts'
 import type { TopicMemory } from './ports.ts'

@@ -2,7 +2,7 @@
 // sent. So only a round trip shows that both have registered the session and know each other's list.
 
 import { type Clock, kib, withDeadline } from '@myelin/base'
-import type { Link } from '../connections/links.ts'
+import type { Link } from '@myelin/connections'
 import { queuedRoundTrip } from './round-trip.ts'
 
 /** A session of this age has exchanged its lists, or its peer is not waited for any longer. */

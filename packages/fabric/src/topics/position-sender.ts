@@ -3,11 +3,10 @@
 // subscription, a lost session or a skip, positions go alone, in order with the publications.
 
 import type { Clock } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { Priority } from '@myelin/session'
 import { publicationTypeName } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
 import { sequencesMax } from '../limits.ts'
 import type { DeliveryOptions } from '../messages/message.ts'
 import { encodePosition, type Position, positionBytes } from './position-codec.ts'

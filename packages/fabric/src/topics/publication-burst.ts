@@ -3,11 +3,10 @@
 // until the turn of the event loop ends, or the subscribers or their rights change.
 
 import type { Clock } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { SharedBatch } from '@myelin/session/bulk'
 import { publicationTypeName } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
 import type { Subject } from '../messages/audience.ts'
 import type { PublishOptions } from './ports.ts'
 import { encodePublicationHead, type PublicationFrame } from './publication-codec.ts'

@@ -11,11 +11,10 @@ import {
   RecentMap,
   withDeadline,
 } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { publicationTypeName } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
-import { FabricError } from '../errors.ts'
 import { subscriptionsMax } from '../limits.ts'
 import { postToAudience } from '../messages/audience.ts'
 import { ExpectedSubscribers } from './expected-subscribers.ts'

@@ -1,7 +1,7 @@
 // Stores a publication of a retained topic, and then sends it. Subscribers get only what is stored.
 
 import { type Clock, withDeadline } from '@myelin/base'
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import type { PublishOptions, PublishOutcome, Retain } from './ports.ts'
 import { encodePublication, type PublicationFrame } from './publication-codec.ts'
 import type { Publisher } from './publisher.ts'

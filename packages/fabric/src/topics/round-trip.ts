@@ -1,9 +1,9 @@
 // Round trips that wait behind queued messages. An empty change of subscriptions serves for that with every release.
 
 import { type Clock, kib, withDeadline } from '@myelin/base'
+import type { Link } from '@myelin/connections'
 import type { RequestOptions } from '@myelin/session'
 import { subscriptionsTypeName } from '@myelin/wire'
-import type { Link } from '../connections/links.ts'
 import type { DeliveryOptions } from '../messages/message.ts'
 import { encodeSubscriptions, epochBytes } from './publication-codec.ts'
 

@@ -3,10 +3,9 @@
 // the others get the changes.
 
 import { type Clock, hexEncode, withDeadline } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { subscriptionsTypeName } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
 import type { GapDetector } from './gap-detector.ts'
 import { decodeOrigin, positionsVersion } from './position-codec.ts'
 import { encodeSubscriptions, type SubscriptionsFrame } from './publication-codec.ts'

@@ -2,12 +2,11 @@
 // the peers what this agent subscribes to.
 
 import { AsyncQueue, type Clock, isPromise } from '@myelin/base'
+import type { Connections, Link } from '@myelin/connections'
+import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
-import type { Connections } from '../connections/connections.ts'
-import type { Link } from '../connections/links.ts'
-import { FabricError } from '../errors.ts'
 import { publicationsUnreadMax, subscriptionsMax } from '../limits.ts'
 import type { Deliverable } from '../messages/deliverable.ts'
 import type { Dispatcher, RunRoute } from '../messages/dispatcher.ts'

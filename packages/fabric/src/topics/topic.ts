@@ -3,7 +3,7 @@
 // are printable ASCII, because permissions refer to topics and two names that look alike must not
 // be confused.
 
-import { FabricError } from '../errors.ts'
+import { FabricError } from '@myelin/connections'
 import { topicBytesMax } from '../limits.ts'
 
 const names = /^[!-)+-~]+$/

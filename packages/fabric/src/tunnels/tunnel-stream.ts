@@ -1,6 +1,7 @@
 // One end of a tunnel, as the byte stream of a session that runs within other sessions.
 
 import { type Clock, emptyBytes, MyelinError } from '@myelin/base'
+import { isStreamReset, tunnelTransportName } from '@myelin/connections'
 import type { SessionStream } from '@myelin/session'
 import {
   type ByteStream,
@@ -10,8 +11,6 @@ import {
   type MessageStreamNames,
   TransportError,
 } from '@myelin/transport'
-import { tunnelTransportName } from '../connections/detours.ts'
-import { isStreamReset } from '../errors.ts'
 import type { TunnelReader } from './tunnel-head.ts'
 
 const inOrder = 1_000

@@ -4,6 +4,7 @@
 // content is encrypted from end to end, as in any session.
 
 import { type Clock, describeError, type Logger, RecentMap, withDeadline } from '@myelin/base'
+import { failureNumbers, tunnelTransportName } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { SessionError, type SessionStream } from '@myelin/session'
 import {
@@ -16,8 +17,6 @@ import {
   tunnelTarget,
 } from '@myelin/transport'
 import type { Agent } from '../agent.ts'
-import { tunnelTransportName } from '../connections/detours.ts'
-import { failureNumbers } from '../errors.ts'
 import * as limits from './limits.ts'
 import { encodeTunnelHead, TunnelReader, tunnelAnswer } from './tunnel-head.ts'
 import { tunnelStream } from './tunnel-stream.ts'

@@ -34,7 +34,7 @@ const door = /\.dispatch(?:To|Stream)?\(|\b(?:agent|fabric)\.receive\(|\.incomin
 /** Where the judge and the gates are made, and the dispatcher behind all ways. */
 const common = [
   'browser/src/admission.ts',
-  'fabric/src/connections/links.ts',
+  'connections/src/links.ts',
   'fabric/src/fabric.ts',
   // It asks only what may leave.
   'fabric/src/messages/early.ts',

@@ -7,7 +7,7 @@ import { memoryStore, systemRandom } from '@myelin/base/system'
 import { type AgentId, agentIdOf, MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { knownPeersMax } from '../../../../packages/fabric/src/connections/limits.ts'
+import { knownPeersMax } from '../../../../packages/connections/src/limits.ts'
 import { rememberedPeersMax } from '../../src/home/limits.ts'
 import { PeerMemory } from '../../src/home/peer-memory.ts'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Session } from '@myelin/session'
-import { Health } from '../src/connections/health.ts'
-import { healthMissesMax } from '../src/connections/limits.ts'
+import { Health } from '../../connections/src/health.ts'
+import { healthMissesMax } from '../../connections/src/limits.ts'
 
 /** Its pings get no answer. */
 function receiving(isPadded: boolean) {

@@ -2,8 +2,8 @@
 // Features, stores and sessions stay open meanwhile, because that work may still need them.
 
 import { type Clock, withDeadline } from '@myelin/base'
-import { drainMsDefault } from './connections/limits.ts'
 import { FabricError } from './errors.ts'
+import { drainMsDefault } from './limits.ts'
 
 /** Closes a worker. `drainMs` is undefined unless the user has set the limit. */
 type WorkerClose = (drainMs: number | undefined) => Promise<unknown>

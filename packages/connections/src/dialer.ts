@@ -18,12 +18,12 @@ import {
   type StreamTransport,
   tunnelTarget,
 } from '@myelin/transport'
-import { FabricError } from '../errors.ts'
 import type { AddressBook } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { Circuits } from './circuits.ts'
 import { holeTransportName, isIndirect } from './detours.ts'
 import { dialError, type Failure } from './dial-error.ts'
+import { FabricError } from './errors.ts'
 import { type Answer, type CallOptions, firstAnswer } from './first-answer.ts'
 import { needsRoaming } from './fixed-connections.ts'
 import type { Hiding } from './hiding.ts'

@@ -5,8 +5,8 @@
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { darkAddress, isCamouflaged, onionAddress } from '@myelin/transport/hidden-address'
-import { hiddenError } from '../errors.ts'
 import type { AddressBook } from './address-book.ts'
+import { hiddenError } from './errors.ts'
 import { isCallable, onlyMixesEntry } from './record-entries.ts'
 
 /** The only way to a peer: onion routes to a member, or the routes of a dark domain. */

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AgentId } from '@myelin/identity'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { CircuitBreaker } from '../src/connections/circuit-breaker.ts'
-import { Circuits } from '../src/connections/circuits.ts'
-import { FabricError } from '../src/errors.ts'
+import { CircuitBreaker } from '../../connections/src/circuit-breaker.ts'
+import { Circuits } from '../../connections/src/circuits.ts'
+import { FabricError } from '../../connections/src/errors.ts'
 
 verifies('R088')
 

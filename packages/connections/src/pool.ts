@@ -7,7 +7,7 @@
 
 import { type Clock, type Timer, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
+import { FabricError } from './errors.ts'
 import { Health, type HealthFault } from './health.ts'
 import * as limits from './limits.ts'
 import type { Link, Links } from './links.ts'

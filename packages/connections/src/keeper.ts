@@ -13,7 +13,7 @@ import {
   withDeadline,
 } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
+import { FabricError } from './errors.ts'
 import { connectAttemptMs, hiddenAttemptMs, keptPeersMax, stableSessionMs } from './limits.ts'
 import type { PeerEvent } from './peer-info.ts'
 

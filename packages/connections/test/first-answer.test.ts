@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '@myelin/testkit'
 import { type ByteStream, MemoryStream } from '@myelin/transport'
-import { firstAnswer } from '../src/connections/first-answer.ts'
+import { firstAnswer } from '../../connections/src/first-answer.ts'
 
 /** Addresses by what becomes of a call there: an answer after so many ms, a refusal at once, or silence. */
 const places = { near: 5, far: 400, closed: 'refused', dead: 'silent' } as const

@@ -1,9 +1,9 @@
 // Finds the agent that a name, an id or an address stands for, and a session with it.
 
 import { type AgentId, readAgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
 import type { Connections } from './connections.ts'
 import type { LinkOptions } from './dialer.ts'
+import { FabricError } from './errors.ts'
 import type { Link } from './links.ts'
 import type { PeerRoom } from './peer-room.ts'
 

@@ -6,7 +6,7 @@ import { type AgentId, type PeerRecord, parseAgentId, readAgentId } from '@myeli
 import { NewestRecords, type RecordMark } from '@myelin/session'
 import { splitPeer } from '@myelin/transport'
 import { darkTransportName, isCamouflaged } from '@myelin/transport/hidden-address'
-import { FabricError } from '../errors.ts'
+import { FabricError } from './errors.ts'
 import { knownPeersMax } from './limits.ts'
 import { isNearAddress } from './near-address.ts'
 import { anyPeer, type PeerRoom, peerToDrop } from './peer-room.ts'

@@ -18,12 +18,12 @@ import type {
   SessionHandlers,
 } from '@myelin/session'
 import type { StreamTransport } from '@myelin/transport'
-import { FabricError } from '../errors.ts'
 import { endAbandoned } from './abandoned.ts'
 import type { AddressBook, PeerTarget } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { isShortCut } from './detours.ts'
 import { Dialer, type LinkOptions } from './dialer.ts'
+import { FabricError } from './errors.ts'
 import { endUnhealthy, leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
 import type { Hiding } from './hiding.ts'

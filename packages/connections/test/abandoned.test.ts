@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '@myelin/testkit'
-import { endAbandoned } from '../src/connections/abandoned.ts'
-import type { Link } from '../src/connections/links.ts'
+import { endAbandoned } from '../../connections/src/abandoned.ts'
+import type { Link } from '../../connections/src/links.ts'
 
 interface Case {
   readonly host?: string

@@ -8,9 +8,9 @@ import { Guard, SecurityLog } from '@myelin/guard'
 import { AgentKeys } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
-import { poolCheckMs } from '../src/connections/limits.ts'
-import { Link, Links } from '../src/connections/links.ts'
-import { Pool } from '../src/connections/pool.ts'
+import { poolCheckMs } from '../../connections/src/limits.ts'
+import { Link, Links } from '../../connections/src/links.ts'
+import { Pool } from '../../connections/src/pool.ts'
 
 /** A worker that may send 1,000 bytes a day, and whose certificate lasts for ten checks. */
 function pooled(isResting: boolean) {

@@ -3,8 +3,8 @@
 import { type Clock, sleep } from '@myelin/base'
 import { is, type OptionRules, warnOnce } from '@myelin/base/options'
 import { isFeatureType, type MessageTypes } from '@myelin/wire'
-import { FabricError } from '../errors.ts'
 import { tunnelTransportName } from './detours.ts'
+import { FabricError } from './errors.ts'
 import { closingGraceMs, pacedLookMs } from './limits.ts'
 import type { Link } from './links.ts'
 

@@ -3,12 +3,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { addressOf, type Caller, HandshakeLimiter } from '../src/connections/handshake-limiter.ts'
+import {
+  addressOf,
+  type Caller,
+  HandshakeLimiter,
+} from '../../connections/src/handshake-limiter.ts'
 import {
   greetingsOfQuietAddressMax,
   greetingsPerSecondMax,
   greetingsReservedPerSecond,
-} from '../src/connections/limits.ts'
+} from '../../connections/src/limits.ts'
 
 verifies('R067')
 

@@ -2,7 +2,7 @@
 
 import { describeError, MyelinError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
+import { FabricError } from './errors.ts'
 import { isNearAddress } from './near-address.ts'
 
 export interface Failure {

@@ -2,8 +2,8 @@
 
 import { type Clock, MyelinError } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { FabricError } from '../errors.ts'
 import { CircuitBreaker, type CircuitOptions, type CircuitState } from './circuit-breaker.ts'
+import { FabricError } from './errors.ts'
 import { circuitOpenMs, knownPeersMax } from './limits.ts'
 import type { PeerEvent } from './peer-info.ts'
 
