@@ -13,7 +13,7 @@ export const plantedGateBugs = [
     name: 'gate-mail',
     what: 'an old receipt makes the outbox forget mail that never arrived',
     by: {
-      test: 'packages/fabric/test/mailbox.test.ts',
+      test: 'packages/mail/test/mailbox.test.ts',
       title: 'forged receipts, and old ones shown again, are named and change nothing',
     },
   },

@@ -1,7 +1,7 @@
 // The mail of a simulated machine: what was written and what is durable. Changes of one turn become durable together, after
 // a while and in their order; a crash loses the rest. What is read to be sent or handled is durable, as on a real disk.
 
-import { type MailStore, MemoryMailStore } from '@myelin/fabric'
+import { type MailStore, MemoryMailStore } from '@myelin/mail'
 import type { Host, SeededRandom, Simulation } from '@myelin/testkit'
 
 type Change = (store: MailStore) => void

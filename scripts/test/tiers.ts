@@ -86,7 +86,7 @@ export const gate: readonly string[] = Object.entries({
   'features/threshold/test': ['resharing'],
   'lab/test': ['link-matrix.sim'],
   'packages/logs/test': ['log'],
-  'packages/mailbox/test': ['mail-store.fuzz'],
+  'packages/mail/test': ['mail-store.fuzz'],
   'runtime/node/test/admission': ['audience', 'unmet-peers'],
   'runtime/node/test/agent': ['services'],
   'runtime/node/test/backup': ['backup', 'restore-after'],

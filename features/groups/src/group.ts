@@ -1,12 +1,8 @@
 // One group, as the program of a member uses it.
 
 import { hexEncode, type Result, utf8Encode } from '@myelin/base'
-import {
-  type MessageReader,
-  type QueueReaderOptions,
-  queueReaderRules,
-} from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
+import { type MessageReader, type QueueReaderOptions, queueReaderRules } from '@myelin/mail/reading'
 import type { ClientState } from 'ts-mls/clientState.js'
 import { type CiphersuiteImpl, ciphersuites } from 'ts-mls/crypto/ciphersuite.js'
 import type { WelcomeOrigin } from './branches/second-welcome.ts'

@@ -1,8 +1,8 @@
 // What groups need from the agent.
 
 import type { Clock, Logger, Random } from '@myelin/base'
-import type { Drain } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
+import type { Drain } from '@myelin/mail/reading'
 import type { CommitOrder } from './epochs/commit-order.ts'
 import type { GroupIdentity, GroupMember } from './member.ts'
 

@@ -10,14 +10,14 @@ import {
   sleep,
   withDeadline,
 } from '@myelin/base'
-import type { MessageReader, QueueReaderOptions, ReaderGap } from '@myelin/fabric'
+import type { MessageReader, QueueReaderOptions, ReaderGap } from '@myelin/mail'
 import {
   type Drain,
   joinGaps,
   type QueueOutcome,
   ReadQueue,
   type Taken,
-} from '@myelin/fabric/reading'
+} from '@myelin/mail/reading'
 import { topicError } from './errors.ts'
 import {
   catchUpMs,

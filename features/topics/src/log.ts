@@ -1,8 +1,8 @@
 // What all stores of a retained topic have in common: numbered entries, of which the oldest are
 // deleted. Pure.
 
-import type { ReaderGap } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { ReaderGap } from '@myelin/mail'
 
 /** The last entry that a reader has. Its time shows whether the number still means the same entry. */
 export interface Position {

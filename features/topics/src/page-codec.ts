@@ -7,8 +7,9 @@
 // Decoders take untrusted bytes, return faults and never throw. Pure.
 
 import { ByteReader, ByteWriter, err, ok, type Result, utf8Decode, utf8Encode } from '@myelin/base'
-import { isTopicPattern, type ReaderGap } from '@myelin/fabric'
+import { isTopicPattern } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { ReaderGap } from '@myelin/mail'
 import { pageEntriesMax } from './limits.ts'
 import { isEntry, type LogEntry, type Page, type Position, type Start } from './log.ts'
 

@@ -1,7 +1,8 @@
 // Leaves of a page what one reader wants and may have. Pure.
 
-import { decodePublicationHead, type ReaderGap } from '@myelin/fabric'
+import { decodePublicationHead } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { ReaderGap } from '@myelin/mail'
 import { includes, isEntry, type LogEntry, type Page } from './log.ts'
 import { itemHeadBytes } from './page-codec.ts'
 

@@ -1,9 +1,9 @@
 // What the database has of one reader: its position, and the publications before it that are not
 // finished. Most are finished before the transaction ends, and are never written.
 
-import type { ReaderGap } from '@myelin/fabric'
-import type { QueueEntry } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
+import type { ReaderGap } from '@myelin/mail'
+import type { QueueEntry } from '@myelin/mail/reading'
 import { checksumOf } from '@myelin/storage'
 import { topicError } from './errors.ts'
 import { deadLettersBytesMax, deadLettersMax, readersMax } from './limits.ts'

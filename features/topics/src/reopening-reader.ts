@@ -2,7 +2,7 @@
 // so what was not acknowledged there comes again.
 
 import { type Clock, sleep } from '@myelin/base'
-import type { MessageReader } from '@myelin/fabric'
+import type { MessageReader } from '@myelin/mail'
 import { faultKindOf } from '@myelin/storage'
 import { reopenMs } from './limits.ts'
 

@@ -2,6 +2,7 @@
 // `sealedPath` tries.
 
 import { type Clock, hexEncode } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import {
   type MailKeepers,
   type Parcel,
@@ -9,8 +10,7 @@ import {
   type RecordBook,
   RecordSearch,
   tooLargeForPath,
-} from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+} from '@myelin/mail'
 import { EngineError } from './errors.ts'
 import type { MailEngine } from './mail-engine.ts'
 

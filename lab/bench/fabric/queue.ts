@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { systemRandom } from '@myelin/base/system'
-import { mailIdBytes } from '@myelin/fabric'
+import { mailIdBytes } from '@myelin/mail'
 import { createAgent } from '@myelin/node'
 import { MailDatabase } from '@myelin/node/mailbox'
 import { ipcAddress } from '@myelin/transport'

@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { openHpke, sealHpke, XWingKeyPair } from '@myelin/crypto'
-import { type Mail, MailRelay, MemoryMailStore, sealedPath } from '@myelin/fabric'
 import {
   AgentKeys,
   createPeerRecord,
@@ -15,7 +14,8 @@ import {
   openSealedMail,
   sealMail,
 } from '@myelin/identity'
-import { MailDatabase } from '../../../packages/mailbox/src/mail-database.ts'
+import { type Mail, MailRelay, MemoryMailStore, sealedPath } from '@myelin/mail'
+import { MailDatabase } from '../../../packages/mail/src/store/mail-database.ts'
 import type { Arena, Contest } from '../harness.ts'
 import { type Measured, timed } from '../micro/timing.ts'
 

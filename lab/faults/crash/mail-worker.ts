@@ -1,7 +1,7 @@
 // Takes mails, sends mails, ends some of both, and tells each that it has promised, until it is killed.
 
 import { systemRandom } from '@myelin/base/system'
-import { mailPriorities } from '@myelin/fabric'
+import { mailPriorities } from '@myelin/mail'
 import { answer } from './answer.ts'
 import { digestOf, type MailAnswer, openMail, peer } from './mail.ts'
 

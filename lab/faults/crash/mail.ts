@@ -4,8 +4,8 @@
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { systemRandom } from '@myelin/base/system'
-import { mailPriorities } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { mailPriorities } from '@myelin/mail'
 import { MailDatabase } from '@myelin/node/mailbox'
 import type { CrashSubject } from './subject.ts'
 

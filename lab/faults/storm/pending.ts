@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync, type SQLOutputValue } from 'node:sqlite'
 import { fileStore, systemRandom } from '@myelin/base/system'
-import { decodeMail, decodeMails, type Mail } from '@myelin/fabric'
 import { memoryGroupStore, sealedGroupStore } from '@myelin/groups'
 import { type AgentId, openHomeKey, publicKeyOf } from '@myelin/identity'
+import { decodeMail, decodeMails, type Mail } from '@myelin/mail'
 import { itemOf, type Pending } from './ledger.ts'
 
 type Member = { readonly name: string; readonly agent: AgentId }

@@ -5,7 +5,6 @@ import assert from 'node:assert/strict'
 import { ByteWriter, concatBytes, equalBytes, utf8Encode } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { sealHpke } from '@myelin/crypto'
-import { decodeParcel, encodeParcel } from '@myelin/fabric'
 import {
   AgentKeys,
   createPeerRecord,
@@ -17,6 +16,7 @@ import {
   sealedMailTypeName,
   sealMail,
 } from '@myelin/identity'
+import { decodeParcel, encodeParcel } from '@myelin/mail'
 import { type FuzzTarget, SeededRandom } from '@myelin/testkit'
 import { boundsWith, texts } from './bounds.ts'
 

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { equalBytes } from '@myelin/base'
+import { AgentKeys } from '@myelin/identity'
 import {
   decodeMailBatch,
   encodeMailBatch,
@@ -10,10 +11,9 @@ import {
   type ReceiptEntry,
   signReceipts,
   verifyReceipt,
-} from '@myelin/fabric'
-import { AgentKeys } from '@myelin/identity'
+} from '@myelin/mail'
 import { type FuzzTarget, SeededRandom } from '@myelin/testkit'
-import { receiptAt } from '../../../packages/fabric/src/mailbox/receipt.ts'
+import { receiptAt } from '../../../packages/mail/src/mailbox/receipt.ts'
 import { boundsWith, texts } from './bounds.ts'
 
 const random = new SeededRandom('mailbox')

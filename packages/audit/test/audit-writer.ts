@@ -1,7 +1,7 @@
 // Appends to a log until a write fails; says what was answered, and why it stopped twice.
 
 import { batchOf } from '@myelin/fixtures/guard/audit-scene'
-import { NodeError } from '../../feature/src/errors.ts'
+import { NodeError } from '../../base/src/node-error.ts'
 import { AuditDatabase } from '../src/audit-database.ts'
 
 const log = AuditDatabase.open(process.argv[2] ?? '')

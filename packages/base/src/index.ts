@@ -52,6 +52,7 @@ export {
   type Reading,
 } from './metrics.ts'
 export { KeyedMutex, Mutex, PoisoningMutex } from './mutex.ts'
+export { NodeError, type NodeErrorCode } from './node-error.ts'
 export { ownVersion } from './own-version.ts'
 export {
   type Clock,

@@ -148,7 +148,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/htx/src/feature/incoming-bytes.ts':
     'the answer to a ticket, which a site can try only once',
   'features/mix/src/feature/mix-threads.ts': 'the id of a public key',
-  'packages/fabric/src/relay/wrapped-mail.ts': 'a public key',
+  'packages/mail/src/relay/wrapped-mail.ts': 'a public key',
   'features/privacy/src/betanet/vouchers.ts': 'the ids of public keys',
   'features/dark/src/address.ts': 'checksums of public keys',
   'features/credentials/src/feature/visit.ts': 'the hash of a public key',

@@ -13,16 +13,18 @@ import {
 } from '@myelin/connections'
 import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type {
+  GivenMail,
+  InboxMail,
+  MailJudge,
+  MailStore,
+  ReceiptReason,
+  ReceiptSigner,
+} from '@myelin/mail'
+import { decodeMailBatch, directPath, Mailbox, type MailboxOptions } from '@myelin/mail'
 import type { IncomingMessage } from '@myelin/session'
 import { type MessageTypes, mailReceiptsTypeName } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
-import { directPath } from './mailbox/direct-path.ts'
-import type { MailJudge } from './mailbox/incoming.ts'
-import { decodeMailBatch } from './mailbox/mail-codec.ts'
-import type { GivenMail } from './mailbox/mail-dispatcher.ts'
-import { Mailbox, type MailboxOptions } from './mailbox/mailbox.ts'
-import type { InboxMail, MailStore } from './mailbox/ports.ts'
-import type { ReceiptReason, ReceiptSigner } from './mailbox/receipts.ts'
 import type { Deliverable } from './messages/deliverable.ts'
 import type { Dispatcher } from './messages/dispatcher.ts'
 import { requireMailAllowed } from './messages/posting.ts'

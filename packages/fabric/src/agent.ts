@@ -2,9 +2,9 @@
 
 import type { CloseOptions, PeerInfo, PeerTarget } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import type { Receipt } from '@myelin/mail'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads, MessageTypes } from '@myelin/wire'
-import type { Receipt } from './mailbox/receipt.ts'
 import type {
   AgentMail,
   AgentSessions,

@@ -3,9 +3,9 @@
 import { is, type OptionRule, type OptionRules } from '@myelin/base/options'
 import type { ConnectOptions } from '@myelin/connections'
 import { checkOptions, FabricError } from '@myelin/connections'
+import { mailPriorities } from '@myelin/mail'
 import type { RequestOptions } from '@myelin/session'
 import type { GroupOptions } from './datagrams/ports.ts'
-import { mailPriorities } from './mailbox/ports.ts'
 import type {
   DeliveryOptions,
   MessageOptions,

@@ -16,6 +16,7 @@ import {
 } from '@myelin/connections'
 import type { Gate, Guard, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { Mailbox } from '@myelin/mail'
 import {
   type Admission,
   type Candidate,
@@ -33,7 +34,6 @@ import { DeliveryReceiver } from './delivery/delivery-receiver.ts'
 import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
 import { requestTimeoutMs } from './limits.ts'
-import type { Mailbox } from './mailbox/mailbox.ts'
 import { CircuitPath } from './messages/circuit-path.ts'
 import { Dispatcher } from './messages/dispatcher.ts'
 import { requireAllowed } from './messages/posting.ts'

@@ -4,10 +4,17 @@
 
 import { withDeadline } from '@myelin/base'
 import { is } from '@myelin/base/options'
-import type { CloseOptions, Drain, PeerTarget, SideSessions } from '@myelin/connections'
-import { checkOptions, FabricError } from '@myelin/connections'
+import {
+  type CloseOptions,
+  checkOptions,
+  type Drain,
+  FabricError,
+  type PeerTarget,
+  type SideSessions,
+} from '@myelin/connections'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { Mailbox, MailReader, PathExplanation, ReaderOptions, Receipt } from '@myelin/mail'
 import type { RequestOptions, SessionStream } from '@myelin/session'
 import type { Agent } from './agent.ts'
 import {
@@ -27,10 +34,6 @@ import type {
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
 import { FabricPeers } from './fabric-peers.ts'
 import { mailSender, requireRecipient, type SendMail } from './mail-sender.ts'
-import type { Mailbox } from './mailbox/mailbox.ts'
-import type { PathExplanation } from './mailbox/path-choice.ts'
-import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
-import type { Receipt } from './mailbox/receipt.ts'
 import type {
   AgentMail,
   AgentStats,
@@ -38,8 +41,7 @@ import type {
   AgentUdp,
   DeliveryStats,
 } from './member-groups.ts'
-import type { BroadcastOutcome } from './messages/audience.ts'
-import { Audience, type TellOptions } from './messages/audience.ts'
+import { Audience, type BroadcastOutcome, type TellOptions } from './messages/audience.ts'
 import type { HiddenRoutes } from './messages/circuit-path.ts'
 import type { Deliverable } from './messages/deliverable.ts'
 import type { Deferral } from './messages/dispatcher.ts'

@@ -54,6 +54,13 @@ export {
 } from '@myelin/connections'
 export type { Agent } from './agent.ts'
 export { judgeOf } from './agent-mail.ts'
+export {
+  fetchFromRelays,
+  handOverBy,
+  registerRelayTypes,
+  relayKeepers,
+  serveAsRelay,
+} from './agent-relays.ts'
 export type {
   ContractCalls,
   ContractHandle,
@@ -82,55 +89,6 @@ export type { NatReport } from './holes/nat-type.ts'
 export type { Router } from './holes/port-control.ts'
 export type { PunchWay } from './holes/punch.ts'
 export { unsubscribedMs } from './limits.ts'
-export { isCancelledLetter, MailCancellation } from './mailbox/cancellation.ts'
-export { isExpiredLetter } from './mailbox/dead-letters.ts'
-export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
-export {
-  decodeMail,
-  decodeMailBatch,
-  encodeMail,
-  encodeMailBatch,
-  mailEpochBytes,
-  mailIdBytes,
-  mailOverheadBytes,
-} from './mailbox/mail-codec.ts'
-export type { MailEntry, MailJournal, MailKey } from './mailbox/mail-journal.ts'
-export type { MailOptions } from './mailbox/mail-options.ts'
-export { decodeMails, MailPack } from './mailbox/mail-pack.ts'
-export type { MailboxStats } from './mailbox/mailbox.ts'
-export { Mailbox } from './mailbox/mailbox.ts'
-export { MemoryMailStore } from './mailbox/memory-store.ts'
-export { joinCosts, type RouteCost, type RoutePreference, scoreOf } from './mailbox/navigator.ts'
-export type { PathExplanation } from './mailbox/path-choice.ts'
-export { tooLargeForPath } from './mailbox/path-faults.ts'
-export {
-  type DeadLetter,
-  type InboxMail,
-  type InboxUse,
-  type LaneName,
-  type Mail,
-  type MailBatch,
-  type MailPathName,
-  type MailStore,
-  mailPathNames,
-  mailPriorities,
-  type OutboxLane,
-  type ReadLimits,
-  type ReceiptLevel,
-  receiptLevels,
-  type UnreadPlace,
-  type WantedReceipt,
-} from './mailbox/ports.ts'
-export type { MailReader, ReaderOptions, TakenMail } from './mailbox/reader.ts'
-export { openReceipt, type Receipt, type ReceiptTerms, verifyReceipt } from './mailbox/receipt.ts'
-export {
-  openReceipts,
-  type ReceiptEntry,
-  type ReceiptReason,
-  signReceipts,
-} from './mailbox/receipts.ts'
-export { standInMail } from './mailbox/stand-in.ts'
-export { usualCostOf } from './mailbox/usual-costs.ts'
 export type {
   AgentMail,
   AgentSessions,
@@ -163,29 +121,6 @@ export { reply, TypedReply } from './messages/message.ts'
 export { encodePayload } from './messages/posting.ts'
 export { type MemoryPressure, Shedding } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
-export type { QueueReaderOptions, ReaderGap } from './reading/read-queue.ts'
-export type { MessageReader } from './reading/reader.ts'
-export {
-  fetchFromRelays,
-  handOverBy,
-  registerRelayTypes,
-  relayKeepers,
-  serveAsRelay,
-} from './relay/agent-relays.ts'
-export { MailRelay, type MailRelayParts } from './relay/mail-relay.ts'
-export {
-  decodeParcel,
-  encodeParcel,
-  type MailKeeper,
-  type MailKeepers,
-  type Parcel,
-  parcelIdOf,
-} from './relay/parcel.ts'
-export { RecordBook } from './relay/record-book.ts'
-export { RecordSearch } from './relay/record-search.ts'
-export { type SealedIntakeFault, takeSealedMail } from './relay/sealed-intake.ts'
-export { type SealedPathParts, sealedPath } from './relay/sealed-path.ts'
-export { anonymousSender, unwrapMail, wrapMail } from './relay/wrapped-mail.ts'
 export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'
 export { Coordinator, type CoordinatorEvent } from './tasks/coordinator.ts'
 export { connectCoordinator, type WorkerAgent, workLoop } from './tasks/coordinator-client.ts'

@@ -2,9 +2,8 @@
 
 import { checkOptions, type PeerTarget } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import { type MailOptions, mailRules, type Receipt } from '@myelin/mail'
 import type { FabricParts, FabricWorks } from './fabric-parts.ts'
-import { type MailOptions, mailRules } from './mailbox/mail-options.ts'
-import type { Receipt } from './mailbox/receipt.ts'
 import { encodePayload, requireMailAllowed } from './messages/posting.ts'
 
 export type SendMail = (

@@ -9,6 +9,7 @@ import type {
   Traffic,
 } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import type { Mailbox, MailReader, PathExplanation, ReaderOptions, Receipt } from '@myelin/mail'
 import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
 import type { ContractMail, ContractTopics } from './contracts/contract-calls.ts'
 import type {
@@ -18,10 +19,6 @@ import type {
   OwnedGroup,
 } from './datagrams/ports.ts'
 import type { DeliveryCounts } from './delivery/delivery-receiver.ts'
-import type { Mailbox } from './mailbox/mailbox.ts'
-import type { PathExplanation } from './mailbox/path-choice.ts'
-import type { MailReader, ReaderOptions } from './mailbox/reader.ts'
-import type { Receipt } from './mailbox/receipt.ts'
 import type { DispatchCounts } from './messages/handler-runs.ts'
 import type { DeliveryOptions, MailSendOptions, PayloadOf } from './messages/message.ts'
 import type {

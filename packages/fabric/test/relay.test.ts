@@ -5,6 +5,10 @@ import { test } from 'node:test'
 import { concatBytes, silentLogger, utf8Encode } from '@myelin/base'
 import { memoryStore, systemRandom } from '@myelin/base/system'
 import { sha256 } from '@myelin/crypto'
+import { Refusal } from '@myelin/fabric'
+import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
+import { verifyEvidence } from '@myelin/guard'
+import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
 import {
   decodeParcel,
   encodeParcel,
@@ -14,19 +18,15 @@ import {
   MemoryMailStore,
   RecordBook,
   RecordSearch,
-  Refusal,
   type SealedPathParts,
   sealedPath,
   takeSealedMail,
   verifyReceipt,
-} from '@myelin/fabric'
-import { MailWorld, type Resident } from '@myelin/fixtures/mail/mail-world'
-import { verifyEvidence } from '@myelin/guard'
-import { AgentKeys, createPeerRecord, MailKeys, type PeerRecord, sealMail } from '@myelin/identity'
+} from '@myelin/mail'
 import { patientMs, verifies } from '@myelin/testkit'
 import * as fc from 'fast-check'
-import { mailAgainMs, mailNeverMs } from '../src/mailbox/limits.ts'
-import { givenMs } from '../src/relay/limits.ts'
+import { mailAgainMs, mailNeverMs } from '../../mail/src/mailbox/limits.ts'
+import { givenMs } from '../../mail/src/relay/limits.ts'
 
 verifies('R232')
 

@@ -1,7 +1,7 @@
 // Binary operations that a feature adds to the SDK protocol (docs/reference/sdk-protocol.md). The door checks the rights of the
 // program, opens the feature and handles credit and answers. Programs with narrowed rights cannot use them.
 
-import type { MessageReader, Taken } from '@myelin/fabric/reading'
+import type { MessageReader, Taken } from '@myelin/mail/reading'
 
 /** The fields of the frame that starts an operation. */
 export interface DoorRequest {

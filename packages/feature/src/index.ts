@@ -17,6 +17,7 @@
  * ```
  */
 
+export { NodeError, type NodeErrorCode } from '@myelin/base'
 export type { MethodTypes } from '@myelin/command'
 export { answerMs } from './answer-time.ts'
 export { registerBytes } from './byte-types.ts'
@@ -79,7 +80,6 @@ export type {
   RemainingPart,
   RemainingParts,
 } from './duties.ts'
-export { NodeError, type NodeErrorCode } from './errors.ts'
 export type { GenericNetwork } from './feature.ts'
 export {
   type AnyFeature,

@@ -3,7 +3,7 @@
 import type { Clock, Logger } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
-import type { Drain, MessageEnds, MessageReader } from '@myelin/fabric/reading'
+import type { Drain, MessageEnds, MessageReader } from '@myelin/mail/reading'
 
 /** Calls declared methods on one connection. */
 export interface DoorMethods<Methods extends MethodTypes<Methods>> {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { DeadLetter } from '@myelin/fabric'
+import type { DeadLetter } from '@myelin/mail'
 import { lettersBeyond } from '../src/embedded/dead-letter-bound.ts'
 
 const lettersThatExpire = (expiresMs: number) =>

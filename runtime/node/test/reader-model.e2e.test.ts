@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import type { MessageReader, Taken } from '@myelin/fabric/reading'
+import type { MessageReader, Taken } from '@myelin/mail/reading'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, freePort, SeededRandom } from '@myelin/testkit'
 

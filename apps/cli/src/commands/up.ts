@@ -2,7 +2,7 @@
 
 import type { Output } from '@myelin/command'
 import { agentOptions, defineCommand, showValue } from '@myelin/command'
-import type { Mailbox } from '@myelin/fabric'
+import type { Mailbox } from '@myelin/mail'
 import type { DaemonOptions } from '@myelin/node'
 import { daemonOptions, runDaemon, settingFlags } from '../agent/agent-daemon.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'

@@ -5,7 +5,6 @@ import { concatBytes, describeError, emptyBytes, equalBytes, withDeadline } from
 import { is, type OptionRules } from '@myelin/base/options'
 import { type Credential, type CredentialScheme, dayOf } from '@myelin/bbs'
 import type { DeliveryOptions } from '@myelin/fabric'
-import { mailPriorities } from '@myelin/fabric'
 import {
   ask,
   encodePayload,
@@ -23,6 +22,7 @@ import {
   createPeerRecord,
   hasCapabilities,
 } from '@myelin/identity'
+import { mailPriorities } from '@myelin/mail'
 import { onionRoutes } from '@myelin/onion/feature'
 import {
   AnswerReader,

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { memoryStore, systemRandom } from '@myelin/base/system'
-import { type MailStore, MemoryMailStore } from '@myelin/fabric'
 import { type Name, names, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
+import { type MailStore, MemoryMailStore } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 

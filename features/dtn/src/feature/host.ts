@@ -1,8 +1,8 @@
 // What bundles need of their agent.
 
-import type { RecordBook, RoutePreference } from '@myelin/fabric'
 import type { FeatureHost } from '@myelin/feature'
 import type { AgentId, PeerRecord } from '@myelin/identity'
+import type { RecordBook, RoutePreference } from '@myelin/mail'
 import type { TlsIdentity } from '@myelin/transport'
 import type { BundleSettings } from './settings.ts'
 

@@ -4,15 +4,16 @@
 // repeated mail, so the mail is there once, however often the bundle comes.
 
 import type { Clock, Random } from '@myelin/base'
-import type { Fabric, RouteCost } from '@myelin/fabric'
+import type { Fabric } from '@myelin/fabric'
+import { type AgentId, inspectSealedMail } from '@myelin/identity'
+import type { RouteCost } from '@myelin/mail'
 import {
   type MailKeeper,
   mailTtlMsMax,
   type SealedPathParts,
   sealedPath,
   tooLargeForPath,
-} from '@myelin/fabric'
-import { type AgentId, inspectSealedMail } from '@myelin/identity'
+} from '@myelin/mail'
 import type { Endpoint } from '../bundle/endpoint.ts'
 import type { BundleNode } from '../node/bundle-node.ts'
 import { nodeOfAgent } from './contacts/session-contacts.ts'

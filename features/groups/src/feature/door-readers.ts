@@ -1,12 +1,12 @@
 // The readers of a group for programs at the door.
 
+import type { DoorChannel, DoorTaken } from '@myelin/feature'
 import {
   type CountedEnds,
   type MessageReader,
   mapReader,
   type QueueReaderOptions,
-} from '@myelin/fabric/reading'
-import type { DoorChannel, DoorTaken } from '@myelin/feature'
+} from '@myelin/mail/reading'
 import { type Group, internals } from '../group.ts'
 import { failedPauseMs } from '../limits.ts'
 

@@ -2,6 +2,7 @@
 // moment at which their key is deleted until a reader ends them.
 
 import { type Clock, concatBytes, hexDecode, hexEncode } from '@myelin/base'
+import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import {
   type Drain,
   joinGaps,
@@ -12,8 +13,7 @@ import {
   type ReaderGap,
   ReadQueue,
   type Taken,
-} from '@myelin/fabric/reading'
-import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+} from '@myelin/mail/reading'
 import { GroupError } from '../errors.ts'
 import { deadLettersMax, unreadMessagesMax } from '../limits.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'

@@ -1,7 +1,7 @@
 // The loop of `group.messages`, in an own agent and attached. It has the rules of every reader
 // (docs/guides/readers.md), opens its reader when it begins, and ends quietly with its signal.
 
-import { ignoreEnded, type MessageReader } from '@myelin/fabric/reading'
+import { ignoreEnded, type MessageReader } from '@myelin/mail/reading'
 import type { TakenGroupMessage } from './inbox.ts'
 
 /** `open` returns the sole reader of the group. If its store `recovers`, a failed deletion is no error. */

@@ -1,7 +1,7 @@
 // Mixes as a feature of an agent.
 
-import type { MailRelay, SealedPathParts } from '@myelin/fabric'
 import type { AllDuties, Feature, HostOf } from '@myelin/feature'
+import type { MailRelay, SealedPathParts } from '@myelin/mail'
 import { type OnionCore, onionRoutes } from '@myelin/onion/feature'
 import type { AgentMix } from './agent-mix.ts'
 import { delaysType, listType, noMix, packetType } from './names.ts'

@@ -1,8 +1,8 @@
 // Mail through mixes. It is encrypted and signed as for a relay, and sent again until its recipient answers.
 
 import type { Clock, Logger, Random } from '@myelin/base'
-import { type MailKeeper, type SealedPathParts, sealedPath, tooLargeForPath } from '@myelin/fabric'
 import { type AgentId, agentIdOf, inspectSealedMail } from '@myelin/identity'
+import { type MailKeeper, type SealedPathParts, sealedPath, tooLargeForPath } from '@myelin/mail'
 import { offerBy, type RelayHost } from '@myelin/onion/routes'
 import { curvePackets, hybridPackets } from '../packet-kind.ts'
 import { type MixMessage, messageBytesMax, mixMessageIdBytes, splitMessage } from '../parts.ts'

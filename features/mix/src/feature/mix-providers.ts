@@ -5,6 +5,8 @@
 // answer = nothing if it is kept; otherwise the reason, as text
 
 import { type Clock, hexEncode, type Random, RecentMap, utf8Decode, utf8Encode } from '@myelin/base'
+import { parseRelayAddress, Refusal } from '@myelin/fabric'
+import type { AgentId, PeerRecord } from '@myelin/identity'
 import {
   anonymousSender,
   decodeParcel,
@@ -12,12 +14,9 @@ import {
   type MailKeeper,
   type MailRelay,
   type Parcel,
-  parseRelayAddress,
-  Refusal,
   tooLargeForPath,
   wrapMail,
-} from '@myelin/fabric'
-import type { AgentId, PeerRecord } from '@myelin/identity'
+} from '@myelin/mail'
 import type { MixPaths } from './mix-paths.ts'
 import type { MixRequests } from './mix-requests.ts'
 

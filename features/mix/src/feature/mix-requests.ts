@@ -17,9 +17,9 @@ import {
   utf8Encode,
   withDeadline,
 } from '@myelin/base'
-import { tooLargeForPath } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, agentIdOf } from '@myelin/identity'
+import { tooLargeForPath } from '@myelin/mail'
 import { curvePackets, hybridPackets, type PacketKind } from '../packet-kind.ts'
 import { MessageParts, messageBytesMax, partsFor, splitMessage } from '../parts.ts'
 import type { ReplyBlock } from '../reply-block.ts'

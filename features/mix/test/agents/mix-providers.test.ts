@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Ed25519KeyPair } from '@myelin/crypto'
-import type { MailRelay, Parcel } from '@myelin/fabric'
 import { type Name, names, patienceMs, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { agentIdOf, publicKeyOf, sealMail } from '@myelin/identity'
+import type { MailRelay, Parcel } from '@myelin/mail'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
 

@@ -1,6 +1,6 @@
 // What NATS and Redis do for a retained topic. They get only names and entries that they cannot read.
 
-import type { ReaderGap } from '@myelin/fabric'
+import type { ReaderGap } from '@myelin/mail'
 import type { Contents, Limits, Position, Start } from '../log.ts'
 
 export interface SealedEntry extends Position {

@@ -14,7 +14,7 @@ import {
   natsCodes,
   streamSubject,
 } from '@myelin/engines/brokers'
-import type { ReaderGap } from '@myelin/fabric'
+import type { ReaderGap } from '@myelin/mail'
 import { topicError } from '../errors.ts'
 import { brokerPageMax, pollMs } from '../limits.ts'
 import {

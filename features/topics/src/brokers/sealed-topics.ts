@@ -13,9 +13,9 @@ import {
   withDeadline,
 } from '@myelin/base'
 import { BrokerKey, NatsLink, RedisLink, readBrokerAddress } from '@myelin/engines/brokers'
-import type { ReaderGap } from '@myelin/fabric'
 import type { FeatureHome } from '@myelin/feature'
 import { agentIdOf, statementBytes, verifyStatement } from '@myelin/identity'
+import type { ReaderGap } from '@myelin/mail'
 import { topicError } from '../errors.ts'
 import { listingMs } from '../limits.ts'
 import { type Contents, type LogEntry, type LogReader, patternsOver } from '../log.ts'

@@ -1,9 +1,10 @@
 // Retained topics in a running agent: where publications go, and where readers find them.
 
 import { choreClock, describeError, Mutex, ok, type Timer } from '@myelin/base'
-import { decodePublicationHead, type MessageReader, requireTopicPattern } from '@myelin/fabric'
+import { decodePublicationHead, requireTopicPattern } from '@myelin/fabric'
 import type { AllDuties, HealthLine, RemainingParts } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { MessageReader } from '@myelin/mail'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { SealedTopics } from '../brokers/sealed-topics.ts'
 import { checkOptions, topicError } from '../errors.ts'

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import type { MessageReader } from '@myelin/fabric'
 import { type DoorTaken, type Feature, forwardTo } from '@myelin/feature'
+import type { MessageReader } from '@myelin/mail'
 import type { RunningTopics } from './agent-topics.ts'
 import type { RetainedTopics } from './members.ts'
 import { databaseFile, readFlag, readType, topicsFolder } from './names.ts'

@@ -1,9 +1,9 @@
 // What retained topics add to `agent.topics`, and the checks of their options. Pure.
 
 import { is, type OptionRules } from '@myelin/base/options'
-import type { MessageReader, QueueReaderOptions } from '@myelin/fabric'
-import { queueReaderRules, type Taken } from '@myelin/fabric/reading'
 import type { AgentId } from '@myelin/identity'
+import type { MessageReader, QueueReaderOptions } from '@myelin/mail'
+import { queueReaderRules, type Taken } from '@myelin/mail/reading'
 
 /** The limits of a retained topic. At either, the oldest publications are deleted. */
 export interface RetainOptions {

@@ -5,14 +5,13 @@ import { systemClock as clock } from '@myelin/base/system'
 import {
   acceptContracts,
   acceptMeshContracts,
-  type ReaderOptions,
   type SubscribeOptions,
-  type TakenMail,
   type TopicReaderOptions,
 } from '@myelin/fabric'
-import { type MessageEnds, Reader } from '@myelin/fabric/reading'
 import type { AnyFeature, DoorReading, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { ReaderOptions, TakenMail } from '@myelin/mail'
+import { type MessageEnds, Reader } from '@myelin/mail/reading'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { misuse } from '../protocol/door-faults.ts'
 import { type DoorFrame, op } from '../protocol/door-frame.ts'

@@ -11,26 +11,23 @@ import type {
   ContractMail,
   ContractMesh,
   ContractTopics,
-  DeadLetter,
   Handler,
   HandlerInput,
   MailSendOptions,
   MessageOptions,
-  MessageReader,
   PathOptions,
   PayloadOf,
   PublicationHandler,
   PublishOptions,
   PublishOutcome,
-  ReaderOptions,
   Received,
   SendOptions,
   SubscribeOptions,
   Subscription,
-  TakenMail,
 } from '@myelin/fabric'
 import type { HealthReport } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { DeadLetter, MessageReader, ReaderOptions, TakenMail } from '@myelin/mail'
 import type { RequestOptions } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'

@@ -1,9 +1,10 @@
 // The members of an attached agent that call methods of the agent itself.
 
 import { systemClock as clock } from '@myelin/base/system'
-import { type Agent, type DeadLetter, encodePayload } from '@myelin/fabric'
+import { type Agent, encodePayload } from '@myelin/fabric'
 import { type DoorMethods, NodeError } from '@myelin/feature'
 import { PendingRead } from '@myelin/feature/attached'
+import type { DeadLetter } from '@myelin/mail'
 import type { MessageTypes } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'
 import type { DoorMethodTypes } from '../protocol/door-methods.ts'

@@ -10,7 +10,7 @@ import {
   isStreamOfValues,
   Refusal,
 } from '@myelin/fabric'
-import type { Drain } from '@myelin/fabric/reading'
+import type { Drain } from '@myelin/mail/reading'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, frameHeadBytes, op, streamedFlag } from '../protocol/door-frame.ts'
 import type { AttachedHandler } from './attached-agent.ts'

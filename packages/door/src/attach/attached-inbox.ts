@@ -3,13 +3,9 @@
 
 import { withDeadline } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
-import {
-  FabricError,
-  mailTtlMsMax,
-  type QueueReaderOptions,
-  type Subscription,
-} from '@myelin/fabric'
-import { type MessageEnds, messageEnds, type ReaderSource } from '@myelin/fabric/reading'
+import { FabricError, type Subscription } from '@myelin/fabric'
+import { mailTtlMsMax, type QueueReaderOptions } from '@myelin/mail'
+import { type MessageEnds, messageEnds, type ReaderSource } from '@myelin/mail/reading'
 import { type DoorFrame, type FrameParts, json, op } from '../protocol/door-frame.ts'
 import { type Attachment, isClosing } from './attachment.ts'
 import { type DoorLink, errorOf, notTaken } from './door-link.ts'

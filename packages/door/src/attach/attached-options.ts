@@ -2,7 +2,7 @@
 
 import { between, custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
-import { mailPathNames, mailPriorities } from '@myelin/fabric'
+import { mailPathNames, mailPriorities } from '@myelin/mail'
 import { balances } from '@myelin/overlay/basics'
 import { misuse } from '../protocol/door-faults.ts'
 import type {

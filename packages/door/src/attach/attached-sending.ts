@@ -1,9 +1,10 @@
 // What an attached program sends: messages, mail, requests, streams and publications.
 
 import { base64urlDecode, emptyBytes } from '@myelin/base'
-import { encodePayload, openReceipt, type PublishOutcome, type Receipt } from '@myelin/fabric'
+import { encodePayload, type PublishOutcome } from '@myelin/fabric'
 import { doorTimeMs } from '@myelin/feature/attached'
 import { controlTimeoutMsMax } from '@myelin/feature/methods'
+import { openReceipt, type Receipt } from '@myelin/mail'
 import type { MessageTypes } from '@myelin/wire'
 import { misuse } from '../protocol/door-faults.ts'
 import { cancellableFlag, type FrameParts, op, streamedFlag } from '../protocol/door-frame.ts'

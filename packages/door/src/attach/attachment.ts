@@ -5,7 +5,7 @@ import { type Logger, sleep, withDeadline } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import { FabricError, type Subscription } from '@myelin/fabric'
-import { Drain } from '@myelin/fabric/reading'
+import { Drain } from '@myelin/mail/reading'
 import type { DoorLink } from './door-link.ts'
 import { absent, type Greeted, greetAt, searchPauseMs } from './door-search.ts'
 

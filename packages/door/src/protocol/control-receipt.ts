@@ -1,8 +1,8 @@
 // The receipt of a mail, as commands and programs read it. Pure.
 
 import { base64urlEncode } from '@myelin/base'
-import type { Receipt } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { Receipt } from '@myelin/mail'
 
 export interface ControlReceipt {
   readonly level: string

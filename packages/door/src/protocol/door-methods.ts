@@ -11,7 +11,7 @@ import {
   recordFor,
   whole,
 } from '@myelin/base/check'
-import { type BroadcastOutcome, type DeadLetter, mailPriorities } from '@myelin/fabric'
+import type { BroadcastOutcome } from '@myelin/fabric'
 import type { HealthReport } from '@myelin/feature'
 import {
   agentId,
@@ -21,6 +21,7 @@ import {
   objectOf,
   shortText,
 } from '@myelin/feature/methods'
+import { type DeadLetter, mailPriorities } from '@myelin/mail'
 import { listedMailsMax } from './limits.ts'
 
 export interface ControlDeadLetter extends Omit<DeadLetter, 'mail'> {

@@ -12,17 +12,9 @@ import {
   whole,
 } from '@myelin/base/check'
 import { optionCheck } from '@myelin/base/options'
-import {
-  type MailSendOptions,
-  mailPathNames,
-  mailPriorities,
-  mailTtlMsMax,
-  type PathOptions,
-  type PublishOptions,
-  type QueueReaderOptions,
-  type SendOptions,
-} from '@myelin/fabric'
+import type { MailSendOptions, PathOptions, PublishOptions, SendOptions } from '@myelin/fabric'
 import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
+import { mailPathNames, mailPriorities, mailTtlMsMax, type QueueReaderOptions } from '@myelin/mail'
 import { balances } from '@myelin/overlay/basics'
 import type { RequestOptions } from '@myelin/session'
 import type { AnycastOptions } from './door-agent.ts'

@@ -1,7 +1,7 @@
 // What arrives for a program: messages and requests of a type, publications and mail.
 
 import type { Publication, TopicGap } from '@myelin/fabric'
-import type { CountedEnds } from '@myelin/fabric/reading'
+import type { CountedEnds } from '@myelin/mail/reading'
 import { describeFault, readFault } from '../protocol/door-faults.ts'
 import { type DoorFrame, json, op } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'

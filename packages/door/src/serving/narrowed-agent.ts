@@ -11,7 +11,6 @@ import type {
   Publication,
   PublishOptions,
   PublishOutcome,
-  Receipt,
   Received,
   SendOptions,
   TopicGap,
@@ -19,6 +18,7 @@ import type {
 import { FabricError, reply } from '@myelin/fabric'
 import { failureNumbers } from '@myelin/fabric/lone-session'
 import type { AnyFeature, DoorOperation } from '@myelin/feature'
+import type { Receipt } from '@myelin/mail'
 import { isFeatureType } from '@myelin/wire'
 import { type DoorAgent, requireMesh } from '../protocol/door-agent.ts'
 import { forbidden, misuse } from '../protocol/door-faults.ts'

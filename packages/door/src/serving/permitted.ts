@@ -1,8 +1,9 @@
 // What `NarrowedAgent` gives the operations of the door. Each can be asked whether it is still allowed.
 
-import type { HandlerInput, Received, TakenMail } from '@myelin/fabric'
+import type { HandlerInput, Received } from '@myelin/fabric'
 import type { DoorOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { TakenMail } from '@myelin/mail'
 import type { SessionStream } from '@myelin/session'
 
 /** Something that was allowed when it began. */

@@ -1,6 +1,6 @@
 // What the parts of a program's connection need of each other.
 
-import type { Drain } from '@myelin/fabric/reading'
+import type { Drain } from '@myelin/mail/reading'
 import type { FrameParts } from '../protocol/door-frame.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
 import type { Questions } from './questions.ts'

@@ -8,9 +8,8 @@ import type {
   HandlerPayload,
 } from '@myelin/base/contracts'
 import type { PeerTarget } from '@myelin/connections'
+import type { MessageReader, ReaderOptions, Receipt, TakenMail } from '@myelin/mail'
 import type { RequestOptions } from '@myelin/session'
-import type { ReaderOptions, TakenMail } from '../mailbox/reader.ts'
-import type { Receipt } from '../mailbox/receipt.ts'
 import type { BroadcastOutcome } from '../messages/audience.ts'
 import type {
   DeliveryOptions,
@@ -21,7 +20,6 @@ import type {
   Received,
   SendOptions,
 } from '../messages/message.ts'
-import type { MessageReader } from '../reading/reader.ts'
 import type {
   PublicationHandler,
   PublishOptions,

@@ -3,11 +3,10 @@
 import { AsyncQueue } from '@myelin/base'
 import type { Contract } from '@myelin/base/contracts'
 import { FabricError } from '@myelin/connections'
+import type { MessageReader, TakenMail } from '@myelin/mail'
+import { ignoreEnded } from '@myelin/mail'
 import { readerQueueMax } from '../limits.ts'
-import type { TakenMail } from '../mailbox/reader.ts'
 import type { HandlerInput } from '../messages/message.ts'
-import { ignoreEnded } from '../reading/ends.ts'
-import type { MessageReader } from '../reading/reader.ts'
 import type { Publication, TopicReader } from '../topics/ports.ts'
 import { inOrder, type Order, parseInput } from './contract-checks.ts'
 

@@ -4,6 +4,7 @@
 
 import { checkedVerdict, describeError } from '@myelin/base'
 import { checkOptions, FabricError } from '@myelin/connections'
+import type { MailOptions, ReaderOptions } from '@myelin/mail'
 import { isFeatureType } from '@myelin/wire'
 import {
   broadcastRules,
@@ -12,8 +13,6 @@ import {
   topicReaderRules,
 } from '../call-options.ts'
 import type { Fabric } from '../fabric.ts'
-import type { MailOptions } from '../mailbox/mail-options.ts'
-import type { ReaderOptions } from '../mailbox/reader.ts'
 import type { BroadcastOutcome } from '../messages/audience.ts'
 import type { DeliveryOptions, SendOptions } from '../messages/message.ts'
 import { encodePayload } from '../messages/posting.ts'

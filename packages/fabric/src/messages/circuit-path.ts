@@ -5,9 +5,9 @@ import { type Clock, describeError, withDeadline } from '@myelin/base'
 import type { Link } from '@myelin/connections'
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import type { MailPath } from '@myelin/mail'
+import { sessionCarriage } from '@myelin/mail'
 import type { Session } from '@myelin/session'
-import { sessionCarriage } from '../mailbox/direct-path.ts'
-import type { MailPath } from '../mailbox/ports.ts'
 
 /** What hides from others with whom an agent talks. */
 export interface HiddenRoutes {

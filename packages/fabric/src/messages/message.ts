@@ -1,10 +1,9 @@
 // Messages as programs see them: what a handler receives and returns, and the options for sending.
 
 import type { AgentId } from '@myelin/identity'
+import type { MailOptions, WantedReceipt } from '@myelin/mail'
 import type { Priority } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
-import type { MailOptions } from '../mailbox/mail-options.ts'
-import type { WantedReceipt } from '../mailbox/ports.ts'
 
 /** A payload that is only read. Typed arrays in it may be shared with the caller. */
 export type Unchanged<Value> = Value extends ArrayBufferView

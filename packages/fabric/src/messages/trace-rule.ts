@@ -3,9 +3,9 @@
 
 import type { Connections, Hiding } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import type { Mailbox } from '@myelin/mail'
+import { hides } from '@myelin/mail'
 import { carriesTraces } from '@myelin/session/bulk'
-import { hides } from '../mailbox/hidden-paths.ts'
-import type { Mailbox } from '../mailbox/mailbox.ts'
 
 interface TraceRuleParts {
   readonly hiding: Hiding

@@ -1,7 +1,7 @@
 // The members of an own agent that an attached one lacks. JavaScript would read them as undefined,
 // which a condition takes for false, so they throw instead.
 
-import { NodeError } from '../errors.ts'
+import { NodeError } from '@myelin/base'
 
 export interface MissingMembers {
   /** Methods that need the rights of the owner, each with the command that does the same. */

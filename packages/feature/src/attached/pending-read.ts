@@ -2,9 +2,9 @@
 // checks no types, so this promise throws when it is used as the value.
 
 import type { Clock } from '@myelin/base'
+import { NodeError } from '@myelin/base'
 import { isPlainObject } from '@myelin/base/check'
 import { warnOnce } from '@myelin/base/options'
-import { NodeError } from '../errors.ts'
 
 /** The `Mode` of an attached agent, whose reads are promises. */
 export type AsyncReads = never

@@ -1,7 +1,7 @@
 // The locks that a program at the door holds, by their numbers on its connection. The feature that
 // gives them enters them here, so that writes of any feature can require them.
 
-import { NodeError } from '../errors.ts'
+import { NodeError } from '@myelin/base'
 import { type CallBasics, perConnection } from './methods.ts'
 
 export interface HeldLock {

@@ -1,7 +1,6 @@
 // Turns the events of a listener into the values of a method that streams.
 
-import { AsyncQueue } from '@myelin/base'
-import { NodeError } from '../errors.ts'
+import { AsyncQueue, NodeError } from '@myelin/base'
 
 /** Events that wait for a program. Beyond that, its channel fails instead of skipping some. */
 const waitingEventsMax = 65_536

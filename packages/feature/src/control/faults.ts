@@ -1,6 +1,6 @@
 // Errors about the parameters of a control call.
 
-import { NodeError } from '../errors.ts'
+import { NodeError } from '@myelin/base'
 
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)

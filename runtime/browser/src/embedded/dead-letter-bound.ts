@@ -1,7 +1,7 @@
 // Bounds the bytes of expired mail, of which the mailbox limits only the number. Other dead letters
 // are never deleted: they take the room of new mail.
 
-import { type DeadLetter, isExpiredLetter } from '@myelin/fabric'
+import { type DeadLetter, isExpiredLetter } from '@myelin/mail'
 
 /** The numbers of the letters that have to go: again and again, the oldest of the peer with the most bytes. */
 export function lettersBeyond(letters: readonly DeadLetter[], bytesMax: number): number[] {

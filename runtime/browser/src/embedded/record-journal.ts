@@ -2,13 +2,8 @@
 
 import { decode, encode } from '@msgpack/msgpack'
 import type { Random } from '@myelin/base'
-import {
-  type Fabric,
-  type MailEntry,
-  type MailJournal,
-  type MailKey,
-  mailEpochBytes,
-} from '@myelin/fabric'
+import type { Fabric } from '@myelin/fabric'
+import { type MailEntry, type MailJournal, type MailKey, mailEpochBytes } from '@myelin/mail'
 import { lettersBeyond } from './dead-letter-bound.ts'
 import { deadLetterBytesMax } from './limits.ts'
 import type { RecordFile } from './record-file.ts'

@@ -2,8 +2,9 @@
 
 import type { Logger, Random, Store } from '@myelin/base'
 import { memoryStore, systemClock } from '@myelin/base/system'
-import { type Fabric, type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/fabric'
+import type { Fabric } from '@myelin/fabric'
 import { type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
+import { type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/mail'
 import { BrowserError } from '../errors.ts'
 import { openAgentKeys } from './agent-keys.ts'
 import { type HomeDatabase, openDatabase } from './database.ts'

@@ -3,7 +3,7 @@
 // transaction is complete, so it can be repeated on a new connection.
 
 import { equalBytes, type Logger, PoisoningMutex, type Random, silentLogger } from '@myelin/base'
-import type { MailEntry, MailJournal, MailKey } from '@myelin/fabric'
+import type { MailEntry, MailJournal, MailKey } from '@myelin/mail'
 import { commit, type HomeDatabase, resultOf } from './database.ts'
 import { epochPath, readStoredMail } from './stored-mail.ts'
 

@@ -3,6 +3,7 @@
 
 import { hexEncode, type Logger, type Random } from '@myelin/base'
 import { positiveCount } from '@myelin/base/check'
+import { parseAgentId } from '@myelin/identity'
 import {
   decodeMail,
   encodeMail,
@@ -12,8 +13,7 @@ import {
   mailEpochBytes,
   mailPriorities,
   standInMail,
-} from '@myelin/fabric'
-import { parseAgentId } from '@myelin/identity'
+} from '@myelin/mail'
 import { commit, type HomeDatabase, read } from './database.ts'
 
 export const epochPath = 'mail-epoch'

@@ -2,7 +2,6 @@
 // agent, in reverse order.
 
 import type { Clock, Logger, Random } from '@myelin/base'
-import type { MailStore } from '@myelin/fabric'
 import { isolationFileName, NodeError } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import {
@@ -11,6 +10,7 @@ import {
   prepareP256Companion,
   type SigningKey,
 } from '@myelin/identity'
+import type { MailStore } from '@myelin/mail'
 import { withUrlPath } from '@myelin/transport/url-path'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
 import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'

@@ -2,10 +2,10 @@
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import type { Aead } from '@myelin/crypto'
-import type { MailStore } from '@myelin/fabric'
 import type { AnyFeature, Isolation } from '@myelin/feature'
 import type { Policy, PolicyEngine } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { MailStore } from '@myelin/mail'
 import type { Discovery } from '@myelin/overlay'
 import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'

@@ -2,10 +2,11 @@
 // the compiler checks here that it gets that.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
-import type { KnownPeer, MailStore } from '@myelin/fabric'
+import type { KnownPeer } from '@myelin/fabric'
 import type { AnyFeature, Isolation, StateCopy } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId, MailKeys } from '@myelin/identity'
+import type { MailStore } from '@myelin/mail'
 import type { SessionEnvironment } from '@myelin/session'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import { anonymousPathCheck } from '../admission/anonymous-paths.ts'

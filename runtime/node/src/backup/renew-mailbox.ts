@@ -2,8 +2,8 @@
 
 import { DatabaseSync } from 'node:sqlite'
 import type { Clock, Random } from '@myelin/base'
-import { type Mail, mailEpochBytes } from '@myelin/fabric'
-import { MailDatabase } from '@myelin/mailbox'
+import { type Mail, mailEpochBytes } from '@myelin/mail'
+import { MailDatabase } from '@myelin/mail/store'
 import { mailReceiptsTypeName } from '@myelin/wire'
 
 /** Why mail that was waiting in a backup becomes a dead letter. */

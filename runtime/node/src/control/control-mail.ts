@@ -2,8 +2,8 @@
 
 import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/base'
 import { listedMailsMax } from '@myelin/door'
-import { type InboxMail, isCancelledLetter, MailCancellation } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
+import { type InboxMail, isCancelledLetter, MailCancellation } from '@myelin/mail'
 import { faultKindOf } from '@myelin/storage'
 import { withoutTextMark } from '@myelin/wire/values'
 import type { NodeAgent } from '../agent/node-agent.ts'

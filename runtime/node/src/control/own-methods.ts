@@ -21,16 +21,7 @@ import {
   listenedTypesMax,
   mailPage,
 } from '@myelin/door'
-import type { Publication, TopicGap } from '@myelin/fabric'
-import {
-  mailPathNames,
-  mailPriorities,
-  mailTtlMsMax,
-  type NatReport,
-  type PathExplanation,
-  type PoolStats,
-  type PublishOutcome,
-} from '@myelin/fabric'
+import type { NatReport, PoolStats, Publication, PublishOutcome, TopicGap } from '@myelin/fabric'
 import type { RemainingParts } from '@myelin/feature'
 import {
   agentId,
@@ -45,6 +36,7 @@ import {
 } from '@myelin/feature/methods'
 import type { Restraint } from '@myelin/guard'
 import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
+import { mailPathNames, mailPriorities, mailTtlMsMax, type PathExplanation } from '@myelin/mail'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'

@@ -1,8 +1,8 @@
 // The agent as the dashboard shows it to an operator. It reads what the control methods give `myelin status`.
 
 import type { Clock } from '@myelin/base'
-import { isCancelledLetter } from '@myelin/fabric'
 import { parameterFault, plainReason, type ViewRequest } from '@myelin/feature'
+import { isCancelledLetter } from '@myelin/mail'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { mailCalls } from '../control/control-mail.ts'
 import { statusOf } from '../control/control-status.ts'

@@ -2,8 +2,8 @@
 
 import { inspect } from 'node:util'
 import { hexEncode } from '@myelin/base'
-import { type DeadLetter, isCancelledLetter, type Mail } from '@myelin/fabric'
 import { plainReason, type ViewRequest, withNames } from '@myelin/feature'
+import { type DeadLetter, isCancelledLetter, type Mail } from '@myelin/mail'
 import { isFeatureType, type MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 

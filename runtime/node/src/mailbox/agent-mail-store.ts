@@ -4,8 +4,8 @@
 import { join, resolve } from 'node:path'
 import type { Clock, Logger, Random } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { type MailStore, MemoryMailStore } from '@myelin/fabric'
-import { LastingMailStore } from '@myelin/mailbox'
+import { type MailStore, MemoryMailStore } from '@myelin/mail'
+import { LastingMailStore } from '@myelin/mail/store'
 import type { Configuration } from '../configuration/config-settings.ts'
 
 export interface MailStoreParts {

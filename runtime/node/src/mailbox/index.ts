@@ -11,4 +11,4 @@
  * ```
  */
 
-export { MailDatabase } from '@myelin/mailbox'
+export { MailDatabase } from '@myelin/mail/store'

@@ -2,9 +2,9 @@
 // were trusted again.
 
 import { describeError, type Logger } from '@myelin/base'
-import type { Mailbox } from '@myelin/fabric'
 import { NodeError, type RemainingParts } from '@myelin/feature'
 import type { AgentId, TrustStore } from '@myelin/identity'
+import type { Mailbox } from '@myelin/mail'
 
 export interface RemovedMailParts {
   readonly box: Mailbox

@@ -8,13 +8,13 @@ import {
   type Fabric,
   FabricError,
   Failover,
-  mailPriorities,
   type PeerChoice,
   type Received,
   requireTopic,
   resourceOfTopic,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { mailPriorities } from '@myelin/mail'
 import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/overlay'
 import { type LocalPool, localPool } from './local-pool.ts'
 import type { TopicMembers } from './topic-members.ts'

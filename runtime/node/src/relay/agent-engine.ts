@@ -5,15 +5,15 @@
 import { readFile } from 'node:fs/promises'
 import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import { EngineError, engineKeepers, type MailEngine, openEngine } from '@myelin/engines'
+import { type HealthLine, NodeError } from '@myelin/feature'
+import type { AgentId } from '@myelin/identity'
 import {
   type MailKeeper,
   type MailKeepers,
   type RecordBook,
   type SealedPathParts,
   sealedPath,
-} from '@myelin/fabric'
-import { type HealthLine, NodeError } from '@myelin/feature'
-import type { AgentId } from '@myelin/identity'
+} from '@myelin/mail'
 import { type Credentials, decodeCredentials } from '@myelin/session'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord } from '../core.ts'

@@ -13,22 +13,19 @@ import {
   type Fabric,
   fetchFromRelays,
   handOverBy,
-  MailRelay,
-  MemoryMailStore,
   messageLimitText,
   onlyCamouflagedEntry,
   onlyMixesEntry,
   parseRelayAddress,
-  RecordBook,
   registerRelayTypes,
   relayAddressText,
   relayKeepers,
-  sealedPath,
   serveAsRelay,
 } from '@myelin/fabric'
 import type { HealthLine } from '@myelin/feature'
 import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
-import { LastingMailStore } from '@myelin/mailbox'
+import { MailRelay, MemoryMailStore, RecordBook, sealedPath } from '@myelin/mail'
+import { LastingMailStore } from '@myelin/mail/store'
 import { splitPeer } from '@myelin/transport'
 import { peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'

@@ -15,8 +15,8 @@ import {
   type Timer,
 } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import type { MailStore } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { MailStore } from '@myelin/mail'
 
 /** Stored bytes of all senders, and of one. Beyond them, only the sender keeps its mail. */
 const bytesMax = 32 * mib

@@ -1,13 +1,8 @@
 import type { Clock } from '@myelin/base'
-import {
-  judgeOf,
-  type MailStore,
-  type SealedIntakeFault,
-  takeSealedMail,
-  unwrapMail,
-} from '@myelin/fabric'
+import { judgeOf } from '@myelin/fabric'
 import { isLapse, type Judgement } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
+import { type MailStore, type SealedIntakeFault, takeSealedMail, unwrapMail } from '@myelin/mail'
 import type { Credentials } from '@myelin/session'
 import type { AgentCore, publicRecord } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryMailStore } from '@myelin/fabric'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { type Name, privateSwarm } from '@myelin/fixtures/agents/private-swarm'
 import { publicKeyOf } from '@myelin/identity'
+import { MemoryMailStore } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import { encodeDarkName } from '../../../../features/dark/src/address.ts'

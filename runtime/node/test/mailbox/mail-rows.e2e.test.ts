@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
 import { systemRandom as random } from '@myelin/base/system'
-import type { Mail } from '@myelin/fabric'
 import { AgentKeys } from '@myelin/identity'
+import type { Mail } from '@myelin/mail'
 import { eventually } from '@myelin/testkit'
-import { MailDatabase } from '../../../../packages/mailbox/src/mail-database.ts'
+import { MailDatabase } from '../../../../packages/mail/src/store/mail-database.ts'
 import { createAgent } from '../../src/index.ts'
 
 const peer = AgentKeys.generate(random).agent

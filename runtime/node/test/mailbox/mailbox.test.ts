@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { verifyReceipt } from '@myelin/fabric'
+import { verifyReceipt } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent, registerBytes } from '@myelin/node'
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemRandom } from '@myelin/base/system'
-import { MemoryMailStore, verifyReceipt } from '@myelin/fabric'
+import { MemoryMailStore, verifyReceipt } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
 

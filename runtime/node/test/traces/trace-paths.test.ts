@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MemoryMailStore } from '@myelin/fabric'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { registerSdk } from '@myelin/fixtures/traces'
+import { MemoryMailStore } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
 import { coreOf } from '../../src/core.ts'

@@ -3,9 +3,10 @@
 // that may send the type `bundle`.
 
 import type { Clock } from '@myelin/base'
-import { type Agent, type RoutePreference, scoreOf, usualCostOf } from '@myelin/fabric'
+import type { Agent } from '@myelin/fabric'
 import { registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import { type RoutePreference, scoreOf, usualCostOf } from '@myelin/mail'
 import type { Endpoint } from '../../bundle/endpoint.ts'
 import type { BundleNode } from '../../node/bundle-node.ts'
 import type { BundleLink } from '../../node/ports.ts'

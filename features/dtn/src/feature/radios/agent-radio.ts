@@ -1,8 +1,8 @@
 // The part of an agent in a BitChat mesh: its radios, and who may use them for what.
 
 import type { Metrics } from '@myelin/base'
-import { type RouteCost, scoreOf } from '@myelin/fabric'
 import { type AgentId, agentIdOf, type EnvelopeSigner } from '@myelin/identity'
+import { type RouteCost, scoreOf } from '@myelin/mail'
 import type { BitChatMesh, RadioPeer } from '../../bitchat/bitchat-mesh.ts'
 import type { Radio } from '../../bitchat/radio.ts'
 import type { BundleNode } from '../../node/bundle-node.ts'

@@ -3,8 +3,8 @@
 // bundle, or a step of record-swap.ts.
 
 import { type Clock, concatBytes, kib, type Logger, type Random, type Timer } from '@myelin/base'
-import type { RouteCost } from '@myelin/fabric'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
+import type { RouteCost } from '@myelin/mail'
 import { BitChatMesh, type BitChatOptions } from '../../bitchat/bitchat-mesh.ts'
 import type { RadioAnswer } from '../../bitchat/exchange.ts'
 import { payloadBytesMax as radioPayloadBytesMax } from '../../bitchat/limits.ts'

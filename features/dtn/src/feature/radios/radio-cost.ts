@@ -1,7 +1,7 @@
 // What a route through the radio mesh costs. Hops and rounds are measured. The rest is an estimate
 // for Bluetooth LE, whatever the radio is.
 
-import { joinCosts, type RouteCost } from '@myelin/fabric'
+import { joinCosts, type RouteCost } from '@myelin/mail'
 import type { RadioPeer } from '../../bitchat/bitchat-mesh.ts'
 
 /** Bytes of a message in a frame, after its header and with 30 % parity. */

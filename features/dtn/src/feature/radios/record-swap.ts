@@ -8,8 +8,8 @@
 
 import { ByteReader, ByteWriter, type Random, RecentMap, utf8Encode } from '@myelin/base'
 import { openHpke, sealHpke, XWingKeyPair } from '@myelin/crypto'
-import type { RecordBook } from '@myelin/fabric'
 import { type AgentId, decodePeerRecord, type PeerRecord } from '@myelin/identity'
+import type { RecordBook } from '@myelin/mail'
 
 const info = utf8Encode('myelin bitchat record 1')
 /** Questions that wait for their answer. */

@@ -1,10 +1,10 @@
 // The handle of a group in an attached program. Its members work like those of `Group`.
 
-import type { MessageReader, QueueReaderOptions } from '@myelin/fabric/reading'
-import { queueReaderRules } from '@myelin/fabric/reading'
 import type { AsyncReads } from '@myelin/feature/attached'
 import { refuseMembers } from '@myelin/feature/attached'
 import type { AgentId } from '@myelin/identity'
+import type { MessageReader, QueueReaderOptions } from '@myelin/mail/reading'
+import { queueReaderRules } from '@myelin/mail/reading'
 import type { GroupGap } from '../../delivery/gaps.ts'
 import type { Charter } from '../../epochs/charter.ts'
 import { checkOptions } from '../../errors.ts'

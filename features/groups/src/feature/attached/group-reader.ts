@@ -1,6 +1,6 @@
 // The readers of a group in an attached program. They go on after a restart of the agent.
 
-import { type MessageReader, mapReader, type QueueReaderOptions } from '@myelin/fabric/reading'
+import { type MessageReader, mapReader, type QueueReaderOptions } from '@myelin/mail/reading'
 import { GroupError } from '../../errors.ts'
 import type { TakenGroupMessage } from '../../messages/inbox.ts'
 import { readFlag } from '../names.ts'
