@@ -2098,7 +2098,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     feature:
       'Unit coverage 90 %+; integration: full network, multi-peer, dark routing, discovery+gossip',
     criterion:
-      'gates [90 % of lines by tests in memory, for each of: libp2p, transport/src/quic, onion, dark, mesh, fabric/src/holes]',
+      'gates [90 % of lines by tests in memory, for each of: libp2p, transport/src/quic, onion, dark, mesh, nat/src]',
     status: 'done',
   },
   R281: {

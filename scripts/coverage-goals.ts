@@ -49,7 +49,7 @@ export const networkModules: Readonly<Record<string, NetworkModule>> = {
     tests: ['packages/overlay/test/*.test.ts', 'runtime/node/test/mesh/bounded-mesh.test.ts'],
   },
   nat: {
-    sources: 'packages/fabric/src/holes',
+    sources: 'features/nat/src',
     tests: ['packages/fabric/test/{hole-*,punch,port-control}.test.ts'],
   },
 }

@@ -306,7 +306,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'amplification',
     what: 'a false source address gets more bytes than were sent in its name, so attacks are amplified',
     by: {
-      test: 'packages/fabric/test/datagram-paths.fuzz.test.ts',
+      test: 'features/datagrams/test/datagram-paths.fuzz.test.ts',
       title:
         'whatever happens, an unproved address costs at most three times its bytes, and a channel knows few',
     },

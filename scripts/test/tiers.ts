@@ -39,7 +39,7 @@ export const featurePaths: Readonly<Record<string, string>> = {
   mesh: 'runtime/node/test/mesh/mesh.test.ts',
   metrics: 'integrations/gateway/test/metrics-server.e2e.test.ts',
   mixes: 'features/mix/test/agents/mix-threads.e2e.test.ts',
-  nat: 'packages/fabric/test/hole-ports.e2e.test.ts',
+  nat: 'features/nat/test/hole-ports.e2e.test.ts',
   nnp: 'runtime/node/test/interop/nnp.e2e.test.ts',
   onion: 'features/onion/test/agents/onion.test.ts',
   'python-style': 'sdks/python/test/lint.e2e.test.ts',
@@ -165,7 +165,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
 /** They count what the whole process holds, or change it for good, so they share it with no other file. */
 export const solitary: readonly string[] = [
   'packages/crypto/test/fips-refusals.test.ts',
-  'packages/fabric/test/datagram-channel.test.ts',
+  'features/datagrams/test/datagram-channel.test.ts',
   'packages/session/test/rest.test.ts',
   'packages/testkit/test/eventually.test.ts',
 ]

@@ -2,8 +2,8 @@
 // of each kind costs beside its bytes. The costs were measured with lab/attacks/hostile/main.ts and rounded up.
 
 import { messageCreditBytes } from '@myelin/wire'
+import * as datagrams from '../../../features/datagrams/src/limits.ts'
 import * as connections from '../../../packages/connections/src/limits.ts'
-import * as datagrams from '../../../packages/fabric/src/datagrams/limits.ts'
 import * as doors from '../../../packages/fabric/src/limits.ts'
 import * as identities from '../../../packages/identity/src/limits.ts'
 import * as sessions from '../../../packages/session/src/limits.ts'

@@ -7,21 +7,18 @@ import {
   type DatagramControl,
   decodeControl,
   encodeControl,
-} from '../../../packages/fabric/src/datagrams/control-codec.ts'
+} from '../../../features/datagrams/src/control-codec.ts'
 import {
   addressFrames,
   messagesFrame,
   readChannelContent,
-} from '../../../packages/fabric/src/datagrams/frames.ts'
+} from '../../../features/datagrams/src/frames.ts'
 import {
   decodeHoleFrame,
   encodeHoleFrame,
   type HoleFrame,
-} from '../../../packages/fabric/src/holes/hole-frames.ts'
-import {
-  decodeMapResponse,
-  encodeMapRequest,
-} from '../../../packages/fabric/src/holes/port-control.ts'
+} from '../../../features/nat/src/hole-frames.ts'
+import { decodeMapResponse, encodeMapRequest } from '../../../features/nat/src/port-control.ts'
 import { boundsWith, texts } from './bounds.ts'
 
 const id = new Uint8Array(8).fill(1)

@@ -2,10 +2,10 @@
 
 import { kib, sleep } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
-import { HolePorts } from '@myelin/fabric'
+import { HolePorts } from '@myelin/nat'
 import { type ByteStream, udp } from '@myelin/transport'
-import { Hole } from '../../../packages/fabric/src/holes/hole.ts'
-import { holeStream } from '../../../packages/fabric/src/holes/hole-stream.ts'
+import { Hole } from '../../../features/nat/src/hole.ts'
+import { holeStream } from '../../../features/nat/src/hole-stream.ts'
 
 /** `addressOf` returns the address by which the first stream reaches the port of the second. */
 export async function holePair(

@@ -3,7 +3,6 @@
 
 import assert from 'node:assert/strict'
 import { systemRandom } from '@myelin/base/system'
-import type { NatReport, PunchOutcome } from '@myelin/fabric'
 import { type Machine, Networks } from '@myelin/fixtures/networks/namespaces'
 import {
   publicMachine,
@@ -12,6 +11,7 @@ import {
   site,
 } from '@myelin/fixtures/networks/routers'
 import { MeshKey } from '@myelin/identity'
+import type { NatReport, PunchOutcome } from '@myelin/nat'
 import type { CreateAgentOptions } from '@myelin/node'
 import { type Member, startMember } from './members.ts'
 

@@ -85,7 +85,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'packages/crypto/src/public-keys/vrf.ts': 'proofs, which travel openly',
   'features/dtn/src/bitchat/exchange.ts': 'public keys',
   'features/dtn/src/bundle/fragment.ts': 'parts of one payload that came by two ways',
-  'packages/fabric/src/holes/port-control.ts': 'the fields of a PCP answer, which is not encrypted',
+  'features/nat/src/port-control.ts': 'the fields of a PCP answer, which is not encrypted',
   'features/groups/src/branches/replay.ts': 'the public contexts of two epochs',
   'features/groups/src/branches/second-welcome.ts': 'the id of a group',
   'features/groups/src/membership/state-judgement.ts': 'the id of a group, and signatures',

@@ -71,23 +71,25 @@ export type {
   ContractTopics,
 } from './contracts/contract-calls.ts'
 export { acceptContracts, acceptMeshContracts } from './contracts/contract-members.ts'
-export { Datagrams } from './datagrams/datagrams.ts'
+export { datagramCodec } from './datagrams/lazy-datagrams.ts'
 export type {
   DatagramChannel,
+  DatagramEndpoint,
+  DatagramLink,
+  DatagramStats,
+  DatagramsParts,
   GroupOptions,
+  GroupStats,
+  JoinGroupOptions,
   MulticastGroup,
   OwnedGroup,
+  ReceivedDatagram,
+  ReceivedFromGroup,
 } from './datagrams/ports.ts'
 export { type AboutHandler, Fabric } from './fabric.ts'
 export type { FabricParts } from './fabric-parts.ts'
 export type { Expulsion } from './fabric-peers.ts'
 export { Failover, type PeerChoice } from './failover.ts'
-export { HolePorts } from './holes/hole-ports.ts'
-export { type AgentNat, HolePunching, type PunchOutcome } from './holes/hole-punching.ts'
-export { HoleTransport, holesAddress } from './holes/hole-transport.ts'
-export type { NatReport } from './holes/nat-type.ts'
-export type { Router } from './holes/port-control.ts'
-export type { PunchWay } from './holes/punch.ts'
 export { unsubscribedMs } from './limits.ts'
 export type {
   AgentMail,
@@ -118,7 +120,7 @@ export type {
   SendOptions,
 } from './messages/message.ts'
 export { reply, TypedReply } from './messages/message.ts'
-export { encodePayload } from './messages/posting.ts'
+export { encodePayload, requireAllowed } from './messages/posting.ts'
 export { type MemoryPressure, Shedding } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
 export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'

@@ -3,7 +3,6 @@
 export type { ContractMail, ContractTopics } from '@myelin/fabric'
 export {
   type Agent,
-  type AgentNat,
   type AgentSessions,
   type AgentStats,
   type AnswerOf,
@@ -65,3 +64,4 @@ export {
   verifyReceipt,
   type WantedReceipt,
 } from '@myelin/mail'
+export type { AgentNat } from '@myelin/nat'

@@ -11,9 +11,9 @@ import {
   usageError,
   wrapText,
 } from '@myelin/command'
-import type { PunchOutcome, PunchWay } from '@myelin/fabric'
 import { answerMs } from '@myelin/feature'
 import type { RouteCost } from '@myelin/mail'
+import type { PunchOutcome, PunchWay } from '@myelin/nat'
 import { type AgentControl, openCallerControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { pingPeer } from '../agent/peer-hearing.ts'

@@ -3,7 +3,7 @@
 import { access, constants, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describeError, shellWord } from '@myelin/base'
-import type { NatReport } from '@myelin/fabric'
+import type { NatReport } from '@myelin/nat'
 import type { ControlStatus } from '@myelin/node'
 import type { AgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from './agent-report.ts'

@@ -1,6 +1,6 @@
 // Says what the router in front of a running agent means for direct sessions. Pure.
 
-import type { NatReport } from '@myelin/fabric'
+import type { NatReport } from '@myelin/nat'
 import type { Finding } from './finding.ts'
 
 const about = 'NAT'

@@ -5,7 +5,7 @@ import { utf8Encode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { eventually } from '@myelin/testkit'
 import { type BuiltInPayloads, encodeMsgpack } from '@myelin/wire'
-import { encodeControl } from '../../../../packages/fabric/src/datagrams/control-codec.ts'
+import { encodeControl } from '../../../../features/datagrams/src/control-codec.ts'
 import type { Liar, Scene } from '../scene.ts'
 import { answerMs, checkMs, type OpenSubject, some } from '../subject.ts'
 

@@ -1,7 +1,7 @@
 // Hole punching for an agent whose sessions may lead through others: in a mesh, or over libp2p.
 
 import { networkInterfaces } from 'node:os'
-import type { HolePorts, HolePunching, HoleTransport } from '@myelin/fabric'
+import type { HolePorts, HolePunching, HoleTransport } from '@myelin/nat'
 import type { DatagramTransport } from '@myelin/transport'
 import type { Creation } from './belongings.ts'
 import { defaultRouter } from './default-router.ts'
@@ -20,7 +20,7 @@ export async function prepareHoles(
   const { nat, mesh, libp2p, htx } = configuration
   const isHidden = htx.isRequired || options.isolation !== undefined
   if (!nat.punchHoles || !(mesh.isOn || libp2p.isOn) || isHidden) return undefined
-  const { HolePorts, HoleTransport } = await import('@myelin/fabric')
+  const { HolePorts, HoleTransport } = await import('@myelin/nat')
   const ports = opened.use(new HolePorts(datagrams, () => agent().addresses))
   return { ports, transport: new HoleTransport() }
 }
@@ -29,7 +29,7 @@ export async function openAgentNat(creation: Creation, holes: Holes): Promise<Ho
   const { configuration, clock, random, logger } = creation
   const { fabric, security } = creation.agent()
   const { access } = security
-  const { HolePunching, holesAddress } = await import('@myelin/fabric')
+  const { HolePunching, holesAddress } = await import('@myelin/nat')
   await fabric.listen(holesAddress)
   return new HolePunching({
     ...holes,

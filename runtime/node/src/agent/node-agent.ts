@@ -5,7 +5,6 @@ import type { Metrics } from '@myelin/base'
 import type {
   Agent,
   AgentMail,
-  AgentNat,
   AgentSessions,
   AgentStats,
   AgentTopics,
@@ -25,6 +24,7 @@ import type { AccessTerms, SecurityLog } from '@myelin/guard'
 import type { AuditLog } from '@myelin/guard/audit'
 import type { AgentId, JoinTokenBook, PeerRecord, TrustStore } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
+import type { AgentNat } from '@myelin/nat'
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration, PartialConfiguration } from '../configuration/config-settings.ts'

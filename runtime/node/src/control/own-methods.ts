@@ -21,7 +21,7 @@ import {
   listenedTypesMax,
   mailPage,
 } from '@myelin/door'
-import type { NatReport, PoolStats, Publication, PublishOutcome, TopicGap } from '@myelin/fabric'
+import type { PoolStats, Publication, PublishOutcome, TopicGap } from '@myelin/fabric'
 import type { RemainingParts } from '@myelin/feature'
 import {
   agentId,
@@ -37,6 +37,7 @@ import {
 import type { Restraint } from '@myelin/guard'
 import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
 import { mailPathNames, mailPriorities, mailTtlMsMax, type PathExplanation } from '@myelin/mail'
+import type { NatReport } from '@myelin/nat'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'

@@ -1,13 +1,8 @@
 // The paths to a peer that a session can take, with their cost: first the one in use, then those that would be tried.
 
-import {
-  holeTransportName,
-  isIndirect,
-  type NatReport,
-  type PeerInfo,
-  type PunchOutcome,
-} from '@myelin/fabric'
+import { holeTransportName, isIndirect, type PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { NatReport, PunchOutcome } from '@myelin/nat'
 import { tunnelTarget } from '@myelin/transport'
 import type { NodeAgent } from '../agent/node-agent.ts'
 

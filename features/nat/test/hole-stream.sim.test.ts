@@ -5,8 +5,8 @@ import { test } from 'node:test'
 import { concatBytes, emptyBytes, equalBytes, kib, mib } from '@myelin/base'
 import { type LinkQuality, verifies } from '@myelin/testkit'
 import type { ByteStream, TransportError } from '@myelin/transport'
-import { holeStream } from '../src/holes/hole-stream.ts'
-import { segmentBytesMax, silenceMsMax, windowSegments } from '../src/holes/limits.ts'
+import { holeStream } from '../../../features/nat/src/hole-stream.ts'
+import { segmentBytesMax, silenceMsMax, windowSegments } from '../../../features/nat/src/limits.ts'
 import { HoleWorld } from './hole-world.ts'
 
 verifies('R278')

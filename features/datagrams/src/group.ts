@@ -5,6 +5,7 @@
 
 import type { Clock, Logger, Timer } from '@myelin/base'
 import { FabricError } from '@myelin/connections'
+import type { GroupStats, MulticastGroup, ReceivedFromGroup } from '@myelin/fabric'
 import type { Gate } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -19,7 +20,6 @@ import { Arrivals } from './arrivals.ts'
 import { groupDatagram, groupHeaderBytes, groupKind, idOf } from './frames.ts'
 import { Inbox } from './inbox.ts'
 import { membersMax } from './limits.ts'
-import type { GroupStats, MulticastGroup, ReceivedFromGroup } from './ports.ts'
 import { MeteredSealer, TurnBatch } from './sealing.ts'
 
 /** Bytes that encryption adds to a datagram of a group (packages/session, datagram.ts). */

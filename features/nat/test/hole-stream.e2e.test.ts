@@ -4,11 +4,11 @@
 import { test } from 'node:test'
 import { sleep } from '@myelin/base'
 import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
-import { HolePorts } from '@myelin/fabric'
+import { HolePorts } from '@myelin/nat'
 import { eventually, streamTransportCompliance } from '@myelin/testkit'
 import { type ByteStream, memory, splitPeer, udp, udpAddress } from '@myelin/transport'
-import { Hole } from '../src/holes/hole.ts'
-import { holeStream } from '../src/holes/hole-stream.ts'
+import { Hole } from '../../../features/nat/src/hole.ts'
+import { holeStream } from '../../../features/nat/src/hole-stream.ts'
 
 let doors = 0
 

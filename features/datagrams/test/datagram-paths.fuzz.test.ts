@@ -10,11 +10,15 @@ import {
   type DatagramControl,
   decodeControl,
   encodeControl,
-} from '../src/datagrams/control-codec.ts'
-import { addressFrames, messagesFrame, readChannelContent } from '../src/datagrams/frames.ts'
-import { pathsMax } from '../src/datagrams/limits.ts'
-import { Paths } from '../src/datagrams/paths.ts'
-import { isGroupAddress, toldRoutes } from '../src/datagrams/told-routes.ts'
+} from '../../../features/datagrams/src/control-codec.ts'
+import {
+  addressFrames,
+  messagesFrame,
+  readChannelContent,
+} from '../../../features/datagrams/src/frames.ts'
+import { pathsMax } from '../../../features/datagrams/src/limits.ts'
+import { Paths } from '../../../features/datagrams/src/paths.ts'
+import { isGroupAddress, toldRoutes } from '../../../features/datagrams/src/told-routes.ts'
 
 verifies('R016')
 

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { hexEncode, type Random } from '@myelin/base'
 import { VirtualClock } from '@myelin/testkit'
 import { type DatagramSocket, udpAddress } from '@myelin/transport'
-import { PortControl } from '../src/holes/port-control.ts'
+import { PortControl } from '../../../features/nat/src/port-control.ts'
 
 const [nonce, ipv4] = ['07'.repeat(12), `${'00'.repeat(10)}ffff`]
 const request = `02010000 00000078 ${ipv4}c0000202 ${nonce} 11000000 0fa0 0fa0 ${ipv4}00000000`

@@ -4,10 +4,10 @@
 import { TokenBucket } from '@myelin/base'
 import { type LinkQuality, Simulation } from '@myelin/testkit'
 import { type DatagramHandlers, type DatagramTransport, udpAddress } from '@myelin/transport'
-import { placeOf } from '../../connections/src/places.ts'
-import { Hole } from '../src/holes/hole.ts'
-import { HolePorts } from '../src/holes/hole-ports.ts'
-import { guessRate } from '../src/holes/limits.ts'
+import { Hole } from '../../../features/nat/src/hole.ts'
+import { HolePorts } from '../../../features/nat/src/hole-ports.ts'
+import { guessRate } from '../../../features/nat/src/limits.ts'
+import { placeOf } from '../../../packages/connections/src/places.ts'
 import type { SimulatedNat } from './simulated-nat.ts'
 
 export interface Packet {

@@ -10,8 +10,8 @@ import { type IncomingMessage, RequestFailure, type Session } from '@myelin/sess
 import { SeededRandom, VirtualClock } from '@myelin/testkit'
 import type { DatagramHandlers, DatagramTransport } from '@myelin/transport'
 import { builtInMessageTypes } from '@myelin/wire'
-import { Datagrams } from '../src/datagrams/datagrams.ts'
-import type { DatagramChannel, DatagramLink } from '../src/datagrams/ports.ts'
+import { Datagrams } from '../../../features/datagrams/src/datagrams.ts'
+import type { DatagramChannel, DatagramLink } from '../../../packages/fabric/src/datagrams/ports.ts'
 
 export interface Packet {
   readonly from: string

@@ -11,12 +11,19 @@ import {
   failureOfVerdict,
   hiddenError,
 } from '@myelin/connections'
+import type {
+  DatagramEndpoint,
+  DatagramLink,
+  DatagramsParts,
+  GroupOptions,
+  JoinGroupOptions,
+} from '@myelin/fabric'
+import { datagramCodec, requireAllowed } from '@myelin/fabric'
 import { TokenBucket } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type Session, suiteCiphers } from '@myelin/session'
 import type { DatagramSocket } from '@myelin/transport'
 import { datagramControlTypeName, type MessageType } from '@myelin/wire'
-import { requireAllowed } from '../messages/posting.ts'
 import { begin, Channel } from './channel.ts'
 import {
   type ChannelTerms,
@@ -31,7 +38,6 @@ import { channelHeaderBytes, channelKind, idOf } from './frames.ts'
 import type { Group } from './group.ts'
 import type { GroupOwner } from './group-owner.ts'
 import { Groups, readWelcome } from './groups.ts'
-import { datagramCodec } from './lazy-datagrams.ts'
 import {
   addressesMax,
   challengeRate,
@@ -41,13 +47,6 @@ import {
   socketsMax,
 } from './limits.ts'
 import type { Route } from './paths.ts'
-import type {
-  DatagramEndpoint,
-  DatagramLink,
-  DatagramsParts,
-  GroupOptions,
-  JoinGroupOptions,
-} from './ports.ts'
 import { isMulticastAddress, toldRoutes } from './told-routes.ts'
 
 const openerLabel = 'myelin datagrams of the opener'

@@ -2,6 +2,7 @@
 
 import { FabricError, type FailureCode, failureNumbers } from '@myelin/connections'
 import { isFipsMode, refuseInFipsMode, wipe } from '@myelin/crypto'
+import type { DatagramLink, DatagramsParts, GroupOptions } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, PlainSuite } from '@myelin/session'
 import {
@@ -21,7 +22,6 @@ import { idOf } from './frames.ts'
 import { Group } from './group.ts'
 import { GroupOwner, ownerSender } from './group-owner.ts'
 import { datagramBytesDefault, groupsMax } from './limits.ts'
-import type { DatagramLink, DatagramsParts, GroupOptions } from './ports.ts'
 import { isGroupAddress } from './told-routes.ts'
 
 type ControlOf<Kind extends DatagramControl['kind']> = Extract<DatagramControl, { kind: Kind }>

@@ -5,18 +5,18 @@
 import type { Clock, Random, Timer } from '@myelin/base'
 import { checkedVerdict } from '@myelin/base'
 import { wipe } from '@myelin/crypto'
-import type { AgentId } from '@myelin/identity'
-import type { PlainSuite } from '@myelin/session'
-import { encodeControl, groupSecretBytes, senderMax } from './control-codec.ts'
-import type { Group } from './group.ts'
-import { generationGraceMs, membersMax, rekeyWaitMs } from './limits.ts'
 import type {
   DatagramLink,
   GroupOptions,
   GroupStats,
   OwnedGroup,
   ReceivedFromGroup,
-} from './ports.ts'
+} from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
+import type { PlainSuite } from '@myelin/session'
+import { encodeControl, groupSecretBytes, senderMax } from './control-codec.ts'
+import type { Group } from './group.ts'
+import { generationGraceMs, membersMax, rekeyWaitMs } from './limits.ts'
 
 export interface GroupOwnerParts {
   readonly clock: Clock

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes } from '@myelin/base'
 import { VirtualClock } from '@myelin/testkit'
-import type { DataFrame } from '../src/holes/hole-frames.ts'
-import { segmentBytesMax, windowSegments } from '../src/holes/limits.ts'
-import { Pace } from '../src/holes/pace.ts'
-import { SegmentReceiver } from '../src/holes/segment-receiver.ts'
-import { SegmentSender } from '../src/holes/segment-sender.ts'
+import type { DataFrame } from '../../../features/nat/src/hole-frames.ts'
+import { segmentBytesMax, windowSegments } from '../../../features/nat/src/limits.ts'
+import { Pace } from '../../../features/nat/src/pace.ts'
+import { SegmentReceiver } from '../../../features/nat/src/segment-receiver.ts'
+import { SegmentSender } from '../../../features/nat/src/segment-sender.ts'
 
 const slow = { tags: ['slow'] }
 

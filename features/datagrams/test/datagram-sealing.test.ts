@@ -6,10 +6,10 @@ import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { DatagramOpener, DatagramSealer } from '@myelin/session'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { Arrivals } from '../src/datagrams/arrivals.ts'
-import { Inbox } from '../src/datagrams/inbox.ts'
-import { datagramsWaitingMax } from '../src/datagrams/limits.ts'
-import { MeteredSealer, TurnBatch } from '../src/datagrams/sealing.ts'
+import { Arrivals } from '../../../features/datagrams/src/arrivals.ts'
+import { Inbox } from '../../../features/datagrams/src/inbox.ts'
+import { datagramsWaitingMax } from '../../../features/datagrams/src/limits.ts'
+import { MeteredSealer, TurnBatch } from '../../../features/datagrams/src/sealing.ts'
 
 verifies('R016')
 

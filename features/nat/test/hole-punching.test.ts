@@ -4,8 +4,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
 import { type ByteStream, type TransportError, udpAddress } from '@myelin/transport'
-import { type Offer, offerType } from '../src/holes/hole-messages.ts'
-import { natStatusMs, peerRate, retryMsMin, silenceMsMax } from '../src/holes/limits.ts'
+import { type Offer, offerType } from '../../../features/nat/src/hole-messages.ts'
+import {
+  natStatusMs,
+  peerRate,
+  retryMsMin,
+  silenceMsMax,
+} from '../../../features/nat/src/limits.ts'
 import { HoleWorld } from './hole-world.ts'
 import { PunchingAgent } from './punching-agent.ts'
 import type { NatKind } from './simulated-nat.ts'

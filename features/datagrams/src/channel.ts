@@ -10,6 +10,7 @@
 import type { Clock, Logger, Random, Timer } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { FabricError } from '@myelin/connections'
+import type { DatagramChannel, DatagramStats, ReceivedDatagram } from '@myelin/fabric'
 import type { Gate, TokenBucket } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { DatagramOpener, DatagramSealer, type PlainSuite } from '@myelin/session'
@@ -27,7 +28,6 @@ import {
 import { Inbox } from './inbox.ts'
 import { challengeFirstWaitMs, forgeriesMax, keepAliveMs, validationTimeoutMs } from './limits.ts'
 import { Paths, type Route } from './paths.ts'
-import type { DatagramChannel, DatagramStats, ReceivedDatagram } from './ports.ts'
 import { MeteredSealer, TurnBatch } from './sealing.ts'
 
 export interface ChannelParts {

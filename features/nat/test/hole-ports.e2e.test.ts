@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { HolePorts } from '@myelin/fabric'
 import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines'
+import { HolePorts } from '@myelin/nat'
 import { type DatagramSocket, udp, udpAddress } from '@myelin/transport'
-import { placeOf } from '../../connections/src/places.ts'
-import { type HolePort, holeByte } from '../src/holes/hole-ports.ts'
+import { type HolePort, holeByte } from '../../../features/nat/src/hole-ports.ts'
+import { placeOf } from '../../../packages/connections/src/places.ts'
 
 const id = new Uint8Array(8).fill(1)
 

@@ -12,9 +12,9 @@ import { TokenBucket } from '@myelin/guard'
 import { DatagramSealer } from '@myelin/session'
 import { SeededRandom, verifies } from '@myelin/testkit'
 import { builtInTypes, type MessageType } from '@myelin/wire'
-import { Channel, type ChannelParts } from '../src/datagrams/channel.ts'
-import { decodeControl, encodeControl } from '../src/datagrams/control-codec.ts'
-import { channelsOfPeerMax } from '../src/datagrams/limits.ts'
+import { Channel, type ChannelParts } from '../../../features/datagrams/src/channel.ts'
+import { decodeControl, encodeControl } from '../../../features/datagrams/src/control-codec.ts'
+import { channelsOfPeerMax } from '../../../features/datagrams/src/limits.ts'
 import {
   type Connection,
   connect,

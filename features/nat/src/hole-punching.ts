@@ -6,9 +6,8 @@ import { type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
 import type { PeerEvent } from '@myelin/connections'
 import { type Family, isIndirect, isProbed, placeOf, Refusal } from '@myelin/connections'
 import { hkdfExtract, wipe } from '@myelin/crypto'
+import type { Fabric, Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { Fabric } from '../fabric.ts'
-import type { Received } from '../messages/message.ts'
 import { Hole } from './hole.ts'
 import {
   fullProbesMark,

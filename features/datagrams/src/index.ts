@@ -1,0 +1,3 @@
+/** Encrypted datagrams over UDP, to one peer or to a multicast group. */
+
+export { Datagrams } from './datagrams.ts'
