@@ -9,10 +9,10 @@ import { systemClock } from '@myelin/base/system'
 import type { Link } from '@myelin/fixtures/transfers/links'
 import type { Network } from '@myelin/fixtures/transfers/scene'
 import { dialWithDeadline, type StreamTransport, TransportError, tcp } from '@myelin/transport'
+import { dialOptions } from '../../../packages/config/src/dial-options.ts'
 import { tcpSocketOptions } from '../../../packages/transport/src/tcp/net-listener.ts'
 import { NetStream } from '../../../packages/transport/src/tcp/net-stream.ts'
 import { endsOf } from '../../../packages/transport/src/tcp/tcp-socket.ts'
-import { dialOptions } from '../../../runtime/node/src/configuration/dial-options.ts'
 import { ip, PacketQueue, slowDevice } from '../lossy/bottleneck.ts'
 
 /** Many processes run side by side, so they do not wake each millisecond. */

@@ -3,6 +3,8 @@
 import { proxyOfUnknownCaller, silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
+import type { ConfiguredLogger } from '@myelin/config'
+import { explicitValue, poolOfView } from '@myelin/config'
 import { acceptContracts, type FabricParts, Tunnels } from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -28,9 +30,6 @@ import { withProtections } from './agent/protections.ts'
 import { startAgent } from './agent/start-agent.ts'
 import { avoidingHoles } from './agent/tunnel-route.ts'
 import { isAuditInUse } from './audit/late-audit.ts'
-import { explicitValue } from './configuration/defaults.ts'
-import type { ConfiguredLogger } from './configuration/log-setup.ts'
-import { poolOfView } from './configuration/pool-defaults.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
 import type { SettingsOf } from './features/feature-types.ts'
@@ -212,7 +211,7 @@ async function compose(
 
 /** Standard output belongs to the program. */
 async function openLog(configuration: Creation['configuration']): Promise<ConfiguredLogger> {
-  const { configureLogger } = await import('./configuration/log-setup.ts')
+  const { configureLogger } = await import('@myelin/config/log-setup')
   return configureLogger(configuration, { stdout: process.stderr, stderr: process.stderr })
 }
 

@@ -19,6 +19,20 @@
 
 export { nearestName } from '@myelin/base/options'
 export { frameworks, mechanisms } from '@myelin/compliance'
+export type { SyntaxResult } from '@myelin/config'
+export {
+  type ConfigurationFault,
+  type ConfigurationFile,
+  describeFault,
+  describeOrigin,
+  environmentName,
+  type Origin,
+  parseJson,
+  parseToml,
+  parseYaml,
+  readConfigurationFile,
+} from '@myelin/config'
+export { configureLogger } from '@myelin/config/log-setup'
 export type { ControlDeadLetter, DoorLimits } from '@myelin/door'
 export { doorPath, isDoorOpen, listenForDoor } from '@myelin/door/socket'
 export { Refusal } from '@myelin/fabric'
@@ -56,26 +70,13 @@ export { missingFiles } from './backup/named-files.ts'
 export type { RestoredFolder, RestoreOptions } from './backup/restore-folder.ts'
 export { confirmRestore } from './backup/restore-todo.ts'
 export type { SavedFolder, SaveOptions } from './backup/save-folder.ts'
-export {
-  type ConfigurationFault,
-  describeFault,
-  describeOrigin,
-  type Origin,
-} from './configuration/config-faults.ts'
-export { readConfigurationFile } from './configuration/config-file.ts'
 export { formatSettingValue, settingRows, settingsTable } from './configuration/config-reference.ts'
 export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'
-export type { SyntaxResult } from './configuration/config-syntax.ts'
 export {
   type ConfigurationSources,
   type LoadedConfiguration,
   loadConfiguration,
 } from './configuration/configuration.ts'
-export { parseJson } from './configuration/json.ts'
-export { configureLogger } from './configuration/log-setup.ts'
-export { type ConfigurationFile, environmentName } from './configuration/merge.ts'
-export { parseToml } from './configuration/toml.ts'
-export { parseYaml } from './configuration/yaml.ts'
 export { type Control, connectControl } from './control/control-client.ts'
 export type { ControlMethods } from './control/control-protocol.ts'
 export type { ControlHeard, ControlMail, ControlStatus } from './control/control-results.ts'

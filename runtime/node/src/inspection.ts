@@ -1,5 +1,18 @@
 // What the linter needs to read settings, homes and running agents as an agent does. It loads no agent.
 
+export type { ConfigurationFault, Origin, SyntaxFaultCode, SyntaxResult } from '@myelin/config'
+export {
+  type DeclaredSettings,
+  environmentName,
+  expectation,
+  nestingDepthMax,
+  parseJson,
+  parseToml,
+  parseYaml,
+  prepareToml,
+  prepareYaml,
+  sessionSettings,
+} from '@myelin/config'
 export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { rulesOf, unknownRole } from './admission/access-rules.ts'
 export type { SignedEvidence } from './agent/evidence.ts'
@@ -12,18 +25,9 @@ export {
 } from './agent/runtime-risks.ts'
 export { notedAnchorUrls } from './audit/anchor-state.ts'
 export { isNearItsEnd } from './certificates/certificate-expiry.ts'
-export type { ConfigurationFault, Origin } from './configuration/config-faults.ts'
 export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'
-export type { SyntaxFaultCode, SyntaxResult } from './configuration/config-syntax.ts'
-export { expectation } from './configuration/config-values.ts'
 export { mergeConfiguration } from './configuration/configuration.ts'
 export { declaredSettings } from './configuration/declared-settings.ts'
-export { parseJson } from './configuration/json.ts'
-export { nestingDepthMax } from './configuration/limits.ts'
-export { type DeclaredSettings, environmentName } from './configuration/merge.ts'
-export { sessionSettings } from './configuration/settings/session-settings.ts'
-export { parseToml, prepareToml } from './configuration/toml.ts'
-export { parseYaml, prepareYaml } from './configuration/yaml.ts'
 export { connectControl } from './control/control-client.ts'
 export { builtInFeatures, featureList } from './features/feature-list.ts'
 export { restingAnchors } from './health/anchor-lines.ts'

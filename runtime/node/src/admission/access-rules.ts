@@ -2,10 +2,10 @@
 
 import { readFile } from 'node:fs/promises'
 import { describeError } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
+import { describeFault } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { defaultRules, type Policy, type PolicyEngine, type Rules } from '@myelin/guard'
-import { describeFault } from '../configuration/config-faults.ts'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { readPolicyFile } from './policy-file.ts'
 
 /** The rules without a policy file. */

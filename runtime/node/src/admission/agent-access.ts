@@ -2,6 +2,8 @@
 // detectors, and the response to their alarms.
 
 import { type Clock, choreClock, type Logger, type Random, type Timer } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
+import { fileState } from '@myelin/config'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import {
@@ -21,8 +23,6 @@ import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { splitPeer } from '@myelin/transport'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
-import { fileState } from '../configuration/file-state.ts'
 import type { Home } from '../home/home.ts'
 import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
 import { HybridPins } from './hybrid-pins.ts'

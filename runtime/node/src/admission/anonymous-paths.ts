@@ -2,9 +2,9 @@
 // its peers cannot apply to them (docs/reference/access-by-path.md#anonymous-paths).
 
 import type { Logger } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import type { Guard } from '@myelin/guard'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface AnonymousPathParts {
   readonly configuration: CoreConfiguration

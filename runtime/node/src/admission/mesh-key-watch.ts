@@ -3,8 +3,8 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { dirname } from 'node:path'
 import { type Clock, choreClock, describeError, type Logger, Mutex, type Timer } from '@myelin/base'
+import { fileState } from '@myelin/config'
 import type { MeshKey } from '@myelin/identity'
-import { fileState } from '../configuration/file-state.ts'
 import { readMeshKey } from '../home/mesh-key-file.ts'
 
 /** How often the file is checked, in case the system does not report a change. */

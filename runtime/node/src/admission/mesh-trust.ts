@@ -4,6 +4,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock, Random, Timer } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import { equalConstantTime } from '@myelin/crypto'
 import type { SecurityLog } from '@myelin/guard'
 import {
@@ -13,7 +14,6 @@ import {
   type PeerRecord,
   type TrustStore,
 } from '@myelin/identity'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'
 import { meshKeyPath, openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
 import type { peerRoomOf } from './peer-room.ts'

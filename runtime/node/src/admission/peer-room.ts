@@ -1,9 +1,9 @@
 // Thousands of members may pass by. They must not displace the peers that the operator has chosen,
 // and a member with a bounded view must not come to know them all.
 
+import type { CoreConfiguration } from '@myelin/config'
 import type { Fabric } from '@myelin/fabric'
 import type { AgentId, TrustStore } from '@myelin/identity'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface PeerRoomParts {
   readonly fabric: Pick<Fabric, 'isConnected' | 'isKept'>

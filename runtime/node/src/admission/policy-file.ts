@@ -3,10 +3,13 @@
 // files on network disks.
 
 import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
+import {
+  type ConfigurationFault,
+  describeFault,
+  fileState,
+  readConfigurationFile,
+} from '@myelin/config'
 import { type Rules, readPolicyDocument } from '@myelin/guard'
-import { type ConfigurationFault, describeFault } from '../configuration/config-faults.ts'
-import { readConfigurationFile } from '../configuration/config-file.ts'
-import { fileState } from '../configuration/file-state.ts'
 
 export type ReadPolicyFile =
   | { readonly ok: true; readonly value: Rules }

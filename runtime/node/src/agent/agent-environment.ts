@@ -1,6 +1,7 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
 import { type Clock, hexEncode, kib, type Logger, ownVersion, type Random } from '@myelin/base'
+import { explicitValue } from '@myelin/config'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
 import {
   Bandwidth,
@@ -16,7 +17,6 @@ import {
 import type { PeerJudge } from '../admission/peer-judge.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { explicitValue } from '../configuration/defaults.ts'
 import type { Home } from '../home/home.ts'
 import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'

@@ -2,6 +2,7 @@
 // and restraints apply to them as in sessions, and their messages go to the same handlers.
 
 import { type Clock, err, type Logger, type Metrics, ok } from '@myelin/base'
+import { dialOptions } from '@myelin/config'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { type NnpAdmission, type NnpEndpoint, nnpEndpoint } from '@myelin/gateway'
@@ -16,7 +17,6 @@ import {
 import type { AgentAccess } from '../admission/agent-access.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { dialOptions } from '../configuration/dial-options.ts'
 
 export interface AgentNnpParts {
   readonly agent: Pick<Fabric, 'name' | 'receive'>

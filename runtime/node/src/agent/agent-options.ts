@@ -3,10 +3,10 @@
 
 import { custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
+import { describeFault } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
 import type { CertificateMaterial } from '../certificates/certificate-material.ts'
-import { describeFault } from '../configuration/config-faults.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration } from '../configuration/configuration.ts'
 import { codeOptions } from '../configuration/declared-settings.ts'

@@ -3,6 +3,7 @@
 
 import { getCACertificates, rootCertificates } from 'node:tls'
 import type { Logger } from '@myelin/base'
+import { dialOptions } from '@myelin/config'
 import { refuseInFipsMode } from '@myelin/crypto'
 import {
   type DatagramTransport,
@@ -25,7 +26,6 @@ import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { stapleVerifier } from '../certificates/must-staple.ts'
 import { openTlsFiles } from '../certificates/tls-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { dialOptions } from '../configuration/dial-options.ts'
 
 /** Key and certificates as PEM, for programs that do not keep them in files. */
 export type TlsMaterial = Pick<TlsOptions, 'key' | 'cert' | 'ca'>

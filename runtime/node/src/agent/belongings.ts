@@ -2,6 +2,7 @@
 // agent, in reverse order.
 
 import type { Clock, Logger, Random } from '@myelin/base'
+import { httpRules } from '@myelin/config'
 import { isolationFileName, NodeError } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import {
@@ -20,7 +21,6 @@ import { openAgentAudit } from '../audit/agent-audit.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { httpRules } from '../configuration/http-rules.ts'
 import { featureList } from '../features/feature-list.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
 import { type Home, openHome } from '../home/home.ts'

@@ -1,10 +1,10 @@
 // What `htx.isRequired` means for the settings whose parts open sockets of their own, and so do not pass
 // the rule of the fabric.
 
+import { settingAt } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { isCamouflaged } from '@myelin/transport/hidden-address'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { settingAt } from '../configuration/setting-paths.ts'
 
 type Exposes = (value: unknown, configuration: Configuration) => boolean
 

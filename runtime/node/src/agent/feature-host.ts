@@ -2,6 +2,7 @@
 // the compiler checks here that it gets that.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
+import { httpRules } from '@myelin/config'
 import type { KnownPeer } from '@myelin/fabric'
 import type { AnyFeature, Isolation, StateCopy } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
@@ -16,7 +17,6 @@ import { isUnshown } from '../admission/peer-facts.ts'
 import type { Auditing } from '../audit/late-audit.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { httpRules } from '../configuration/http-rules.ts'
 import type { AgentCore } from '../core.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'

@@ -6,6 +6,8 @@ import { join, resolve } from 'node:path'
 import { httpWitnessWith, logOriginOf, originName, SqliteAuditStore } from '@myelin/audit'
 import { describeError, emptyBytes, type Random, sleep, type Timer } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
+import type { CoreConfiguration } from '@myelin/config'
+import { httpRules } from '@myelin/config'
 import { encodeSpki } from '@myelin/crypto'
 import type { RecordedEvent, SecurityLog } from '@myelin/guard'
 import {
@@ -22,8 +24,6 @@ import type { AgentId, SigningKey } from '@myelin/identity'
 import { attributeOf, decodeCertificate } from '@myelin/identity/x509'
 import type { Admission, Candidate } from '@myelin/session'
 import { isLocked, tryLock } from '@myelin/storage'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
-import { httpRules } from '../configuration/http-rules.ts'
 import {
   type AuditAnchors,
   type AuditHost,

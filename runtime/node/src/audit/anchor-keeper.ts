@@ -9,9 +9,9 @@ import {
   rekorKeyOf,
 } from '@myelin/audit/anchors'
 import { backoffBoundMs, describeError, hexEncode, type Timer, utf8Encode } from '@myelin/base'
+import { httpRules } from '@myelin/config'
 import { type AuditLog, type AuditStore, decodeCheckpoint, decodeNote } from '@myelin/guard/audit'
 import { decodePemChain } from '@myelin/identity/x509'
-import { httpRules } from '../configuration/http-rules.ts'
 import {
   type AnchorState,
   continuedState,

@@ -3,9 +3,9 @@
 
 import type { Clock, Logger, Store, Timer } from '@myelin/base'
 import { backoffBoundMs } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import type { AuditLog, AuditRecord } from '@myelin/guard/audit'
 import type { Admission, Candidate } from '@myelin/session'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { AnchorState } from './anchor-state.ts'
 
 const againMs = 5000

@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs'
 import { AuditDatabase, originName } from '@myelin/audit'
 import { fileStore } from '@myelin/base/system'
+import type { CoreConfiguration } from '@myelin/config'
 import { merkleRoot, nodesOf, proveMerkleRange } from '@myelin/crypto'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { auditFileOf } from './agent-audit.ts'
 import { anchoredUrlsOf, continuedState, loadAnchorState } from './anchor-state.ts'
 

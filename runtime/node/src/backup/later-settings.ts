@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { describeError, isError } from '@myelin/base'
-import { describeFault } from '../configuration/config-faults.ts'
+import { describeFault } from '@myelin/config'
 import { HomeRequirements } from '../requirements/home-requirements.ts'
 import {
   readRecord,

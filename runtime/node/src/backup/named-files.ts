@@ -2,9 +2,9 @@
 
 import { statSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
+import { settingAt } from '@myelin/config'
 import { expandHome } from '@myelin/feature'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { settingAt } from '../configuration/setting-paths.ts'
 
 /** A `program` is installed on each machine. The agent itself creates what is `written`. */
 type FileKind = 'saved' | 'secret' | 'program' | 'written'

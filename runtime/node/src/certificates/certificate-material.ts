@@ -1,8 +1,8 @@
 // Certificates and keys as PEM, from the files in the settings or from the program.
 
+import type { CoreConfiguration } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { decodePemChain, pemProblem } from '@myelin/identity/x509'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { keyPairFault } from './key-pair.ts'
 import { nameOf, type PemPaths, type PemTexts } from './pem-files.ts'
 

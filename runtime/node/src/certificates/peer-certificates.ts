@@ -3,6 +3,7 @@
 // counts every refusal with its reason.
 
 import type { Clock } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -15,7 +16,6 @@ import {
 } from '@myelin/identity/x509'
 import type { Credentials, SessionErrorCode } from '@myelin/session'
 import type { TlsPeer } from '@myelin/transport'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 
 export interface CertificateRefusal {
   readonly code: SessionErrorCode

@@ -5,8 +5,8 @@
 
 import { readFileSync } from 'node:fs'
 import { type Clock, decodeTextFile, describeError, type Logger, type Timer } from '@myelin/base'
+import { fileState } from '@myelin/config'
 import type { NodeError } from '@myelin/feature'
-import { fileState } from '../configuration/file-state.ts'
 
 /** Paths by the name of the setting, such as `tls.keyFile`. */
 export type PemPaths = ReadonlyMap<string, string>

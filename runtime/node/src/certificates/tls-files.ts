@@ -3,10 +3,10 @@
 
 import { X509Certificate } from 'node:crypto'
 import { describeError } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { decodeCertificate, decodePemChain, pemProblem } from '@myelin/identity/x509'
 import type { TlsIdentity } from '@myelin/transport'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { AgentCertificates } from './agent-certificates.ts'
 import { keyPairFault } from './key-pair.ts'
 import { isStapled } from './must-staple.ts'

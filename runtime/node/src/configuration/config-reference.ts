@@ -1,9 +1,8 @@
 // The settings as text for people: the reference table and the lines of `--reference`. They are
 // derived from the declaration, so they cannot be out of date.
 
-import { expectation } from './config-values.ts'
+import { environmentName, expectation } from '@myelin/config'
 import { declaredSettings } from './declared-settings.ts'
-import { environmentName } from './merge.ts'
 
 export interface SettingRow {
   readonly path: string

@@ -1,8 +1,8 @@
 // The types of a whole configuration: the settings of the core, and those of the built-in features.
 
+import type { ownSettings } from '@myelin/config'
 import type { Group, PartialValueOf, ValueOf } from '@myelin/feature'
 import type { BuiltInFeature, SettingsOf } from '../features/feature-types.ts'
-import type { ownSettings } from './core-settings.ts'
 
 type Settings = Group<typeof ownSettings & SettingsOf<BuiltInFeature>>
 

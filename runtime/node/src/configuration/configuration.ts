@@ -2,15 +2,19 @@
 
 import { isPlainObject } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
+import type { ConfigurationFault, Origin } from '@myelin/config'
+import {
+  type ConfigurationFile,
+  mergeSettings,
+  noteDefaults,
+  type SettingSources,
+} from '@myelin/config'
 import type { AnyFeature } from '@myelin/feature'
 import { isOnlyBehindSite } from '@myelin/transport/hidden-address'
 import { featureList } from '../features/feature-list.ts'
-import type { ConfigurationFault, Origin } from './config-faults.ts'
 import type { Configuration, PartialConfiguration } from './config-settings.ts'
 import { declaredSettings } from './declared-settings.ts'
-import { noteDefaults } from './defaults.ts'
 import { fipsDefaults } from './fips-rules.ts'
-import { type ConfigurationFile, mergeSettings, type SettingSources } from './merge.ts'
 
 export interface ConfigurationSources extends SettingSources {
   readonly code?: PartialConfiguration

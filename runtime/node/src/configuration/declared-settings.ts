@@ -1,13 +1,12 @@
 // All settings of an agent: its own, and those that its features declare.
 
+import type { DeclaredSettings } from '@myelin/config'
+import { checkValue, ownRelations, ownSettings } from '@myelin/config'
 import { type AnyFeature, type Group, group, leavesOf, type Setting } from '@myelin/feature'
 import { featureFault } from '../features/declaration-check.ts'
 import { builtInFeatures, isBuiltIn } from '../features/feature-list.ts'
 import type { Configuration } from './config-settings.ts'
-import { checkValue } from './config-values.ts'
-import { ownRelations, ownSettings } from './core-settings.ts'
 import { fipsRelations } from './fips-rules.ts'
-import type { DeclaredSettings } from './merge.ts'
 
 /** Options of `createAgent` that are no settings, so that no group can have their names. */
 export const codeOptions = [

@@ -1,9 +1,9 @@
 // The time limit of a call to the control endpoint.
 
 import { type Clock, withDeadline } from '@myelin/base'
+import { isDefault } from '@myelin/config'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import { isDefault } from '../configuration/defaults.ts'
 
 interface Caller {
   readonly agent: NodeAgent

@@ -2,6 +2,7 @@
 // a control socket opens, or when one of them is called in this process.
 
 import type { Fields } from '@myelin/base/check'
+import { isDefault } from '@myelin/config'
 import {
   type AnyFeature,
   type FeatureCall,
@@ -10,7 +11,6 @@ import {
 } from '@myelin/feature'
 import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
 import { controlOf } from '@myelin/feature/methods'
-import { isDefault } from '../configuration/defaults.ts'
 import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'
 import { featureFault } from '../features/declaration-check.ts'

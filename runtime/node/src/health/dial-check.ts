@@ -3,6 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import { getCACertificates } from 'node:tls'
+import { dialOptions } from '@myelin/config'
 import {
   type StreamTransport,
   type TlsOptions,
@@ -12,9 +13,8 @@ import {
   websocket,
 } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { dialOptions } from '../configuration/dial-options.ts'
 
-export { httpRules } from '../configuration/http-rules.ts'
+export { httpRules } from '@myelin/config'
 export { failedJoin } from '../home/failed-join.ts'
 
 const dialTimeoutMs = 5_000

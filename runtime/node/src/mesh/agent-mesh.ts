@@ -3,6 +3,8 @@
 // first message, and the pool closes it when it is no longer needed.
 
 import { type Clock, choreClock, type Logger, type Random } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
+import { explicitValue } from '@myelin/config'
 import type { PublicationHandler, TopicMemory } from '@myelin/fabric'
 import {
   type BroadcastOutcome,
@@ -28,8 +30,6 @@ import {
   topicId,
 } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
-import { explicitValue } from '../configuration/defaults.ts'
 import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { Anycast, type AnycastOptions } from './anycast.ts'

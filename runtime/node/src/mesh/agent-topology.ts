@@ -3,6 +3,7 @@
 // membership has noticed a loss.
 
 import type { Clock, Timer } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import { tunnelTransportName } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import {
@@ -20,7 +21,6 @@ import {
 } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
 import { tunnelTarget } from '@myelin/transport'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import { Forwarding } from './forwarding.ts'
 import type { MeshHost } from './mesh-host.ts'
 

@@ -2,12 +2,12 @@
 // that begin and end, and keeps out the agents that this one no longer trusts.
 
 import { type Clock, choreClock, type Logger, MyelinError, RecentMap } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import type { Received } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId, TrustChange } from '@myelin/identity'
 import type { BoundedMembership, Membership, MembershipParts } from '@myelin/overlay'
 import { darkTransportName } from '@myelin/transport/hidden-address'
-import type { CoreConfiguration } from '../configuration/core-settings.ts'
 import type { Home } from '../home/home.ts'
 import { registerBytes } from './byte-types.ts'
 import { LossySender } from './lossy-sender.ts'

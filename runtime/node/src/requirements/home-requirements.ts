@@ -2,11 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
+import type { ConfigurationFault, ConfigurationFile } from '@myelin/config'
+import { withSettings } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
-import type { ConfigurationFault } from '../configuration/config-faults.ts'
 import { mergeConfiguration } from '../configuration/configuration.ts'
-import type { ConfigurationFile } from '../configuration/merge.ts'
-import { withSettings } from '../configuration/setting-paths.ts'
 import {
   homeOfFile,
   isNeeded,

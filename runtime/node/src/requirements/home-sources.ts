@@ -1,9 +1,8 @@
 // Chooses the configuration files of a command about a home, so that the working folder does not matter.
 
 import { basename } from 'node:path'
-import type { ConfigurationFault } from '../configuration/config-faults.ts'
+import type { ConfigurationFault, ConfigurationFile } from '@myelin/config'
 import { type ConfigurationSources, mergeConfiguration } from '../configuration/configuration.ts'
-import type { ConfigurationFile } from '../configuration/merge.ts'
 import { HomeRequirements } from './home-requirements.ts'
 import { homeOfFile, sourceOfFile } from './own-files.ts'
 import { type FileSource, isOwnHome, realPathOf } from './settings-record.ts'

@@ -2,11 +2,10 @@
 
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { describeFault, settingAt } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
-import { describeFault } from '../configuration/config-faults.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { mergeConfiguration } from '../configuration/configuration.ts'
-import { settingAt } from '../configuration/setting-paths.ts'
 import { readPlaced } from './own-files.ts'
 
 export interface InnerSources {

@@ -2,11 +2,10 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import type { ConfigurationFault, ConfigurationFile } from '@myelin/config'
+import { settingAt, withSettings } from '@myelin/config'
 import { expandHome, pathForm } from '@myelin/feature'
-import type { ConfigurationFault } from '../configuration/config-faults.ts'
 import { declaredSettings } from '../configuration/declared-settings.ts'
-import type { ConfigurationFile } from '../configuration/merge.ts'
-import { settingAt, withSettings } from '../configuration/setting-paths.ts'
 import { type FileSource, realPathOf, type SettingsRecord } from './settings-record.ts'
 
 /** A file whose paths are absolute. It has no content if it has faults. */
@@ -66,7 +65,7 @@ export function isNeeded({ name, hasMore }: FileSource): boolean {
 /** Undefined if the file does not exist. */
 export async function readPlaced({ name, folder }: FileSource): Promise<PlacedFile | undefined> {
   if (!existsSync(name)) return undefined
-  const { readConfigurationFile } = await import('../configuration/config-file.ts')
+  const { readConfigurationFile } = await import('@myelin/config/config-file')
   const read = await readConfigurationFile(name)
   if (!read.ok) return { name, folder, content: null, faults: read.faults }
   const { content } = read.value

@@ -2,10 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { describeError, type Logger } from '@myelin/base'
+import { describeFault, withSettings } from '@myelin/config'
 import { type AnyFeature, expandHome, NodeError } from '@myelin/feature'
-import { describeFault } from '../configuration/config-faults.ts'
 import { provenanceOf } from '../configuration/configuration.ts'
-import { withSettings } from '../configuration/setting-paths.ts'
 import { HomeRequirements } from './home-requirements.ts'
 import { isRequirement, lastingSettings } from './requirement-list.ts'
 import { describeSource, forgetCommand, isOwnHome, type Requirements } from './settings-record.ts'

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { getCACertificates } from 'node:tls'
 import { loadConfiguration } from '@myelin/node'
-import { dialOptions } from '../../src/configuration/dial-options.ts'
-import { httpRules } from '../../src/configuration/http-rules.ts'
+import { dialOptions } from '../../../../packages/config/src/dial-options.ts'
+import { httpRules } from '../../../../packages/config/src/http-rules.ts'
 
 function settingsOf(flags: Readonly<Record<string, string>>) {
   const loaded = loadConfiguration({ flags })

@@ -1,7 +1,7 @@
 // Settings of security that have an effect only together with another setting.
 
+import { explicitValue } from '@myelin/config'
 import type { Configuration } from '../../configuration/config-settings.ts'
-import { explicitValue } from '../../configuration/defaults.ts'
 import { type Dependency, settingsOf } from './void-setting.ts'
 
 const ofKeys: readonly Dependency[] = [

@@ -1,11 +1,11 @@
 // A setting that is valid but cannot have its effect, and the facts from which that is found out.
 
 import { isDeepStrictEqual } from 'node:util'
+import { settingAt } from '@myelin/config'
 import type { AnyFeature } from '@myelin/feature'
 import type { Policy, Rules } from '@myelin/guard'
 import type { Configuration } from '../../configuration/config-settings.ts'
 import { declaredSettings } from '../../configuration/declared-settings.ts'
-import { settingAt } from '../../configuration/setting-paths.ts'
 
 export interface VoidSetting {
   /**

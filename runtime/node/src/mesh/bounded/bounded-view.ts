@@ -2,6 +2,7 @@
 // membership to the agent's sessions, so that a call to a member that it does not know finds it.
 
 import { type Clock, choreClock, type Random, withDeadline } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import type { PeerEvent } from '@myelin/fabric'
 import type { HealthLine } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -17,7 +18,6 @@ import {
   topicKey,
 } from '@myelin/overlay'
 import { tunnelTarget } from '@myelin/transport'
-import type { CoreConfiguration } from '../../configuration/core-settings.ts'
 import type { MeshHost } from '../mesh-host.ts'
 import { MeshNames } from './mesh-names.ts'
 import { isTranslated, routingModeOf } from './reachability.ts'

@@ -2,10 +2,10 @@
 // stored where others do not find it.
 
 import { proxyOfUnknownCaller } from '@myelin/base'
+import type { CoreConfiguration } from '@myelin/config'
 import type { Presence } from '@myelin/overlay'
 import type { Session } from '@myelin/session'
 import { tunnelTarget } from '@myelin/transport'
-import type { CoreConfiguration } from '../../configuration/core-settings.ts'
 
 export function routingModeOf(
   { mesh, announce }: CoreConfiguration,

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { hasPassphrase, type NodeAgent } from '@myelin/node'
-import { settingAt } from '../../../src/configuration/setting-paths.ts'
+import { settingAt } from '../../../../../packages/config/src/setting-paths.ts'
 import { coreOf } from '../../../src/core.ts'
 import { loopback, type Row, type Rows, type Scene, succeeds } from './scene.ts'
 

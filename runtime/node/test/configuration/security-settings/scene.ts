@@ -10,7 +10,7 @@ import { systemRandom } from '@myelin/base/system'
 import { Authority } from '@myelin/fixtures/certificates/certificates'
 import { MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { withSettings } from '../../../src/configuration/setting-paths.ts'
+import { withSettings } from '../../../../../packages/config/src/setting-paths.ts'
 
 /** Values by the paths of their settings. */
 export type Settings = Readonly<Record<string, unknown>>
