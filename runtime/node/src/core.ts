@@ -4,13 +4,13 @@
 import type { Metrics } from '@myelin/base'
 import type { Fabric, TopicMemory } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
+import type { PeerMemory } from '@myelin/home'
 import type { PeerRecord, TrustStore } from '@myelin/identity'
 import type { AgentAccess } from './admission/agent-access.ts'
 import type { AgentCertificates } from './certificates/agent-certificates.ts'
 import type { Configuration } from './configuration/config-settings.ts'
 import type { Contacts } from './health/contacts.ts'
 import type { SettingEffects } from './health/setting-effects.ts'
-import type { PeerMemory } from './home/peer-memory.ts'
 
 /** A symbol, because features of programs may add members of any free name. */
 export const topicRecords: unique symbol = Symbol('topicRecords')

@@ -38,6 +38,15 @@ export { doorPath, isDoorOpen, listenForDoor } from '@myelin/door/socket'
 export { Refusal } from '@myelin/fabric'
 export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { givenName, NodeError, registerBytes } from '@myelin/feature'
+export {
+  isAgentHome,
+  meshKeyPath,
+  openHome,
+  openMeshKey,
+  PeerMemory,
+  parseMeshKey,
+  saveMeshKey,
+} from '@myelin/home'
 export type { HtxKey } from '@myelin/htx/feature'
 export {
   type Job,
@@ -104,15 +113,6 @@ export { openDoor } from './door/serve-door.ts'
 export type { AgentFeatures } from './features/agent-features.ts'
 export { judgeDisk, spanText } from './health/health-lines.ts'
 export { restingHealth } from './health/resting-health.ts'
-export { isAgentHome } from './home/agent-keys.ts'
-export { openHome } from './home/home.ts'
-export {
-  meshKeyPath,
-  openMeshKey,
-  parseMeshKey,
-  saveMeshKey,
-} from './home/mesh-key-file.ts'
-export { PeerMemory } from './home/peer-memory.ts'
 export type { AgentMesh } from './mesh/agent-mesh.ts'
 export type { AnycastOptions } from './mesh/anycast.ts'
 export type { AgentResources } from './resources/agent-resources.ts'

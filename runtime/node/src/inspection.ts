@@ -14,6 +14,7 @@ export {
   sessionSettings,
 } from '@myelin/config'
 export type { FeatureHealth, HealthReport } from '@myelin/feature'
+export { isAgentHome, keyFileName, staticKeyFileName } from '@myelin/home'
 export { rulesOf, unknownRole } from './admission/access-rules.ts'
 export type { SignedEvidence } from './agent/evidence.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
@@ -34,4 +35,3 @@ export { restingAnchors } from './health/anchor-lines.ts'
 export { restingCertificate } from './health/certificate-health.ts'
 export { spanText } from './health/health-lines.ts'
 export { attestationBypasses } from './health/void-settings/attested-roles.ts'
-export { isAgentHome, keyFileName, staticKeyFileName } from './home/agent-keys.ts'

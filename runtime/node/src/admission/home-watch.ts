@@ -5,8 +5,7 @@
 import { type FSWatcher, watch } from 'node:fs'
 import { type Clock, describeError, type Logger, type Timer } from '@myelin/base'
 import type { KnownPeer } from '@myelin/fabric'
-import type { Home } from '../home/home.ts'
-import type { PeerMemory } from '../home/peer-memory.ts'
+import type { Home, PeerMemory } from '@myelin/home'
 import type { AgentAccess } from './agent-access.ts'
 
 /** How often the home is checked if the system reports no changes. A check without news takes some microseconds. */

@@ -4,8 +4,8 @@ import { type FSWatcher, watch } from 'node:fs'
 import { dirname } from 'node:path'
 import { type Clock, choreClock, describeError, type Logger, Mutex, type Timer } from '@myelin/base'
 import { fileState } from '@myelin/config'
+import { readMeshKey } from '@myelin/home'
 import type { MeshKey } from '@myelin/identity'
-import { readMeshKey } from '../home/mesh-key-file.ts'
 
 /** How often the file is checked, in case the system does not report a change. */
 const lookMs = 10_000

@@ -7,6 +7,8 @@ import type { Clock, Random, Timer } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import { equalConstantTime } from '@myelin/crypto'
 import type { SecurityLog } from '@myelin/guard'
+import type { Home } from '@myelin/home'
+import { meshKeyPath, openMeshKey, parseMeshKey } from '@myelin/home'
 import {
   type AgentId,
   hasFixedRoles,
@@ -14,8 +16,6 @@ import {
   type PeerRecord,
   type TrustStore,
 } from '@myelin/identity'
-import type { Home } from '../home/home.ts'
-import { meshKeyPath, openMeshKey, parseMeshKey } from '../home/mesh-key-file.ts'
 import type { peerRoomOf } from './peer-room.ts'
 
 export interface MeshTrustParts {

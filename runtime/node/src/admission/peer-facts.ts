@@ -4,6 +4,7 @@
 import type { Clock } from '@myelin/base'
 import type { CertificateFinding, Guard, Judgement, PeerFacts, Voucher } from '@myelin/guard'
 import { allows, blockOf, isLapse } from '@myelin/guard'
+import type { KnownCertificates } from '@myelin/home'
 import {
   type AgentId,
   hasFixedRoles,
@@ -17,7 +18,6 @@ import {
 import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
 import type { PeerCertificates } from '../certificates/peer-certificates.ts'
-import type { KnownCertificates } from './known-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 
 const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const

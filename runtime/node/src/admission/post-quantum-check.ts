@@ -3,11 +3,11 @@
 import { RecentMap } from '@myelin/base'
 import { isFipsMode } from '@myelin/crypto'
 import type { SecurityLog } from '@myelin/guard'
+import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId } from '@myelin/identity'
 import { type CertifiedKey, decodeCertificate } from '@myelin/identity/x509'
 import type { Candidate, Credentials, Session } from '@myelin/session'
 import type { FactParts } from './peer-facts.ts'
-import type { PostQuantumPin } from './post-quantum-pins.ts'
 import {
   type DatedKey,
   newPin,

@@ -2,9 +2,9 @@
 // setting `session.postQuantumPeers`. Only a later certificate of post-quantum authorities replaces
 // a pin, and only one that came from such a certificate.
 
+import { certifiedPin, type PostQuantumPin, type PostQuantumPins } from '@myelin/home'
 import type { AgentId } from '@myelin/identity'
 import type { CertifiedKey } from '@myelin/identity/x509'
-import { certifiedPin, type PostQuantumPin, type PostQuantumPins } from './post-quantum-pins.ts'
 
 export interface PostQuantumRule {
   readonly pins: PostQuantumPins

@@ -3,6 +3,7 @@
 import { type Clock, hexEncode, kib, type Logger, ownVersion, type Random } from '@myelin/base'
 import { explicitValue } from '@myelin/config'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
+import type { Home, KeptBinding } from '@myelin/home'
 import {
   Bandwidth,
   needsScheme,
@@ -17,8 +18,6 @@ import {
 import type { PeerJudge } from '../admission/peer-judge.ts'
 import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { Home } from '../home/home.ts'
-import type { KeptBinding } from '../home/post-quantum-key.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import type { OwnRecord } from './own-record.ts'
 

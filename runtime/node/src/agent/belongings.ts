@@ -6,6 +6,16 @@ import { httpRules } from '@myelin/config'
 import { isolationFileName, NodeError } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import {
+  claimHome,
+  type Home,
+  type KeptBinding,
+  keepBinding,
+  openHome,
+  openHybridKey,
+  openPostQuantumKey,
+  PeerMemory,
+} from '@myelin/home'
+import {
   MailKeys,
   type P256Companion,
   prepareP256Companion,
@@ -23,11 +33,6 @@ import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { featureList } from '../features/feature-list.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
-import { type Home, openHome } from '../home/home.ts'
-import { claimHome } from '../home/home-claim.ts'
-import { openHybridKey } from '../home/hybrid-key.ts'
-import { PeerMemory } from '../home/peer-memory.ts'
-import { type KeptBinding, keepBinding, openPostQuantumKey } from '../home/post-quantum-key.ts'
 import { openMailStore } from '../mailbox/agent-mail-store.ts'
 import { relaysInRecord, termsInRecord } from '../relay/agent-relay.ts'
 import type { configurationOf } from './agent-options.ts'
@@ -81,7 +86,7 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
     opened.use(claimHome(configuration.home))
   const { passphrase } = options
   if (passphrase !== undefined && !creation.isCommand) {
-    const { encryptHome } = await import('../home/home-encryption.ts')
+    const { encryptHome } = await import('@myelin/home/home-encryption')
     const folder = options.store === undefined ? configuration.home : undefined
     const stores = featureList(options.features).flatMap((feature) => feature.stores ?? [])
     if (await encryptHome({ store: home.store, folder, stores, passphrase, random }))

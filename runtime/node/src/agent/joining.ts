@@ -6,6 +6,8 @@ import { is, optionCheck, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
 import { blockOf } from '@myelin/guard'
+import type { Home, PeerMemory } from '@myelin/home'
+import { noteJoin } from '@myelin/home'
 import {
   type AgentId,
   decodeJoinToken,
@@ -18,9 +20,6 @@ import { splitPeer } from '@myelin/transport'
 import { withUrlPath } from '@myelin/transport/url-path'
 import { unknownRole } from '../admission/access-rules.ts'
 import type { AgentAccess } from '../admission/agent-access.ts'
-import { noteJoin } from '../home/failed-join.ts'
-import type { Home } from '../home/home.ts'
-import type { PeerMemory } from '../home/peer-memory.ts'
 
 export interface JoinTokenOptions {
   /** What the joining agent may do. By default it is a `peer`: messages, streams, mail and its own jobs. */

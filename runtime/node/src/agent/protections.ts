@@ -38,6 +38,6 @@ async function withoutNewPassphrase(
   { home }: Configuration,
 ): Promise<CreateAgentOptions> {
   if (options.passphrase === undefined || home === undefined) return options
-  const { isUnencrypted } = await import('../home/home-encryption.ts')
+  const { isUnencrypted } = await import('@myelin/home/home-encryption')
   return (await isUnencrypted(fileStore(home))) ? { ...options, passphrase: undefined } : options
 }

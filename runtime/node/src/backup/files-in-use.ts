@@ -5,8 +5,8 @@ import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
+import { meshKeyPath } from '@myelin/home'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { meshKeyPath } from '../home/mesh-key-file.ts'
 import { namedFiles } from './named-files.ts'
 
 /** It is true only on this machine, so it is neither saved nor restored. */

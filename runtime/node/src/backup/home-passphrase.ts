@@ -5,8 +5,8 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Random } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
+import { keyFileName } from '@myelin/home'
 import { fileKeys, loadAgentKeys } from '@myelin/identity'
-import { keyFileName } from '../home/agent-keys.ts'
 import { unlessGone } from './home-files.ts'
 
 /** False also if only a key provider could tell. */

@@ -2,6 +2,7 @@
 // issuers, removed roots, and the last certificates of peers, by which a revoked peer is refused if it shows none.
 
 import { emptyBytes, equalBytes, type Store } from '@myelin/base'
+import { knownCertificatesFolder, storedChain } from '@myelin/home'
 import { hasCapabilities } from '@myelin/identity'
 import {
   agentOf,
@@ -14,7 +15,6 @@ import {
   modernAlgorithms,
   type RevocationList,
 } from '@myelin/identity/x509'
-import { knownCertificatesFolder, storedChain } from '../admission/known-certificates.ts'
 import { decodeStoredList, storedListsFolder } from '../certificates/stored-lists.ts'
 import type { Comparison } from './later-changes.ts'
 

@@ -3,14 +3,14 @@
 import { emptyBytes, equalBytes } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
 import { hiddenFolder } from '@myelin/feature'
-import { type AgentId, parseAgentId } from '@myelin/identity'
-import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import {
   type PostQuantumPin,
   PostQuantumPins,
+  postQuantumKeyPrefix,
   withReplacedKeys,
-} from '../admission/post-quantum-pins.ts'
-import { postQuantumKeyPrefix } from '../home/post-quantum-key.ts'
+} from '@myelin/home'
+import { type AgentId, parseAgentId } from '@myelin/identity'
+import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import type { Comparison } from './later-changes.ts'
 
 export async function carryOverPins(

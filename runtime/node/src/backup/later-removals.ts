@@ -8,6 +8,14 @@ import { isDeepStrictEqual } from 'node:util'
 import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import {
+  homeDatabaseName,
+  homeStore,
+  keyFileName,
+  postQuantumPinsForm,
+  staticKeyFileName,
+  storedEntries,
+} from '@myelin/home'
+import {
   hasFixedRoles,
   peerRole,
   SharedDocument,
@@ -16,11 +24,7 @@ import {
   trustForm,
 } from '@myelin/identity'
 import { readDatabaseCopy } from '@myelin/storage'
-import { postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
-import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
-import { homeStore } from '../home/home.ts'
-import { homeDatabaseName, storedEntries } from '../home/home-database.ts'
 import { backupError } from './backup-format.ts'
 import {
   carryOverDistrust,

@@ -12,12 +12,16 @@ import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
 import type { AnyFeature } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
+import {
+  homeDatabaseName,
+  homeStore,
+  homeVersion,
+  migrateOwnFiles,
+  readHomeVersion,
+  refuseDeepHome,
+} from '@myelin/home'
 import { type RestoreHold, restoreHold } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
-import { homeStore } from '../home/home.ts'
-import { homeDatabaseName } from '../home/home-database.ts'
-import { refuseDeepHome } from '../home/home-place.ts'
-import { homeVersion, migrateOwnFiles, readHomeVersion } from '../home/home-version.ts'
 import {
   type BackupManifest,
   backupError,

@@ -9,9 +9,9 @@ import { isInside } from '@myelin/base/file-rules'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { fileStore, systemClock, systemRandom } from '@myelin/base/system'
 import { type AnyFeature, NodeError } from '@myelin/feature'
+import { readHomeVersion } from '@myelin/home'
 import { databaseEndings } from '@myelin/storage'
 import { featureList } from '../features/feature-list.ts'
-import { readHomeVersion } from '../home/home-version.ts'
 import {
   type BackupKind,
   type BackupManifest,

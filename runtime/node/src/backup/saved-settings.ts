@@ -7,7 +7,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path'
 import { isInside } from '@myelin/base/file-rules'
 import { writeFileOnce } from '@myelin/base/system'
 import { equalConstantTime } from '@myelin/crypto'
-import { meshKeyPath } from '../home/mesh-key-file.ts'
+import { meshKeyPath } from '@myelin/home'
 import type { SavedSetting } from './backup-format.ts'
 
 /** In a backup. No store can have this name. */

@@ -7,6 +7,7 @@ import type { CertificateKeeper, HeldCertificate } from '@myelin/authority'
 import { type Clock, describeError, type Logger, Mutex, type Random } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import type { SecurityLog } from '@myelin/guard'
+import type { Home } from '@myelin/home'
 import {
   CertificateVerifier,
   chainForTls,
@@ -16,7 +17,6 @@ import {
 import { type Credentials, credentialsOf } from '@myelin/session'
 import type { TlsIdentity, TlsPeer } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
-import type { Home } from '../home/home.ts'
 import {
   type CertificateMaterial,
   certificateError,

@@ -5,6 +5,7 @@ import { MyelinError, withDeadline } from '@myelin/base'
 import type { ControlPeer } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '@myelin/feature'
+import { readFingerprint } from '@myelin/home'
 import {
   type AgentId,
   capabilityNames,
@@ -16,7 +17,6 @@ import {
 } from '@myelin/identity'
 import { capabilitiesOf, nameText } from '@myelin/identity/x509'
 import { splitPeer } from '@myelin/transport'
-import { readFingerprint } from '../admission/post-quantum-pins.ts'
 import { knownAgents, topologyOf } from '../agent/topology.ts'
 import { coreOf } from '../core.ts'
 import { runnerOf } from '../features/agent-features.ts'

@@ -1,8 +1,8 @@
 // The results of the methods in own-methods.ts that have names of their own.
 
 import type { Received, Traffic } from '@myelin/fabric'
+import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId, TrustEntry } from '@myelin/identity'
-import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 
 export interface ReloadOutcome {
   /** Settings that have taken effect, by path. */

@@ -35,11 +35,11 @@ import {
   timeLimit,
 } from '@myelin/feature/methods'
 import type { Restraint } from '@myelin/guard'
+import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
 import { mailPathNames, mailPriorities, mailTtlMsMax, type PathExplanation } from '@myelin/mail'
 import type { NatReport } from '@myelin/nat'
 import type { PeerExplanation } from '../admission/peer-explanation.ts'
-import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
 import type { Services } from '../agent/services.ts'
 import type { KnownAgent, Topology } from '../agent/topology.ts'

@@ -12,7 +12,7 @@
 import { join, resolve } from 'node:path'
 import { socketPath } from '@myelin/transport/socket-path'
 
-export { userFolder } from '../home/user-folder.ts'
+export { userFolder } from '@myelin/home'
 
 /** The socket file in a home. */
 export function controlPath(home: string): string {

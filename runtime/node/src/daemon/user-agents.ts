@@ -9,12 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { shellWord } from '@myelin/base'
 import { renameFile } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
+import { isAgentHome, userFolder } from '@myelin/home'
 import { lockBeside } from '@myelin/storage'
 import { ipc, ipcAddress, type Listener, TransportError } from '@myelin/transport'
 import { socketPath } from '@myelin/transport/socket-path'
 import { connectControl } from '../control/control-client.ts'
-import { isAgentHome } from '../home/agent-keys.ts'
-import { userFolder } from '../home/user-folder.ts'
 
 const agentsMax = 256
 const nameFile = 'agent-name'

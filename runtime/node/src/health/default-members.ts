@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { FeatureHealth } from '@myelin/feature'
+import { homeDatabaseName, storedEntries } from '@myelin/home'
 import { type TrustEntry, trustForm } from '@myelin/identity'
 import { readDatabaseCopy } from '@myelin/storage'
-import { homeDatabaseName, storedEntries } from '../home/home-database.ts'
 import { counted } from './health-lines.ts'
 
 const listedMax = 20

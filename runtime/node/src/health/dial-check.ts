@@ -15,7 +15,7 @@ import {
 import type { Configuration } from '../configuration/config-settings.ts'
 
 export { httpRules } from '@myelin/config'
-export { failedJoin } from '../home/failed-join.ts'
+export { failedJoin } from '@myelin/home'
 
 const dialTimeoutMs = 5_000
 

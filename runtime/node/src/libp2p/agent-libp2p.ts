@@ -3,12 +3,12 @@
 
 import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
+import type { Home } from '@myelin/home'
 import { type AgentId, fileKeys, type SigningKey } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import type { StreamTransport } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
-import type { Home } from '../home/home.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 
 export interface AgentLibp2pParts {

@@ -14,6 +14,7 @@ import {
   type Received,
   type ServedTopic,
 } from '@myelin/fabric'
+import type { Home } from '@myelin/home'
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import {
   encodeOffer,
@@ -30,7 +31,6 @@ import {
   topicId,
 } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
-import type { Home } from '../home/home.ts'
 import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
 import { Anycast, type AnycastOptions } from './anycast.ts'
 import { boundedTopology } from './bounded/bounded-topology.ts'

@@ -20,6 +20,7 @@ import {
   withGap,
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
+import type { Home } from '@myelin/home'
 import { type AgentId, AgentKeys, signEnvelope, verifyEnvelopeApart } from '@myelin/identity'
 import {
   type Content,
@@ -37,7 +38,6 @@ import {
   topicId,
   type Verdict,
 } from '@myelin/overlay'
-import type { Home } from '../home/home.ts'
 import { AuthorGates } from './author-gates.ts'
 import { registerBytes } from './byte-types.ts'
 import { GossipGaps } from './gossip-gaps.ts'

@@ -3,12 +3,12 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { NodeError } from '@myelin/feature'
+import { homeDatabaseName } from '@myelin/home'
 import { damagedEnding, hasLosses, isInUse, type Repair, repairDatabase } from '@myelin/storage'
 import { type DamagedFile, damagedFiles, databasesOf } from '../backup/damaged-files.ts'
 import { endAuditLog, setAside } from '../backup/restore-effects.ts'
 import { addTodo } from '../backup/restore-todo.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
-import { homeDatabaseName } from '../home/home-database.ts'
 
 export interface RepairOptions {
   readonly folder: string

@@ -13,21 +13,27 @@ import { checkOptions, is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { httpRules } from '@myelin/config'
 import { calledNamesPath, hiddenFolder, NodeError } from '@myelin/feature'
+import {
+  hybridKeyPrefix,
+  keyFileName,
+  openHome,
+  openHybridKey,
+  openPostQuantumKey,
+  PostQuantumPins,
+  postQuantumKeyPrefix,
+  postQuantumPinsForm,
+  staticKeyFileName,
+} from '@myelin/home'
+import { encryptHome } from '@myelin/home/home-encryption'
 import type { DocumentForm } from '@myelin/identity'
 import { MailKeys, SharedDocument } from '@myelin/identity'
 import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
-import { PostQuantumPins, postQuantumPinsForm } from '../admission/post-quantum-pins.ts'
 import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { configurationOf, startOf } from '../agent/agent-options.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import { checkFipsMode } from '../agent/fips-start.ts'
 import type { NodeAgent } from '../agent/node-agent.ts'
 import { builtInFeatures } from '../features/feature-list.ts'
-import { keyFileName, staticKeyFileName } from '../home/agent-keys.ts'
-import { openHome } from '../home/home.ts'
-import { encryptHome } from '../home/home-encryption.ts'
-import { hybridKeyPrefix, openHybridKey } from '../home/hybrid-key.ts'
-import { openPostQuantumKey, postQuantumKeyPrefix } from '../home/post-quantum-key.ts'
 import { type AgentWorkers, WorkerGroup } from './worker-group.ts'
 import { withKeptPorts } from './worker-ports.ts'
 

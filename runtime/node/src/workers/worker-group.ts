@@ -7,12 +7,12 @@ import { checkOptions, is } from '@myelin/base/options'
 import { startThread, systemClock } from '@myelin/base/system'
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
+import type { Home } from '@myelin/home'
+import { certifiedPin, type PostQuantumPins } from '@myelin/home'
 import type { AgentId, SharedDocument, TrustStore } from '@myelin/identity'
 import { homeLookMs } from '../admission/home-watch.ts'
-import { certifiedPin, type PostQuantumPins } from '../admission/post-quantum-pins.ts'
 import { removalReason } from '../admission/revoked-agents.ts'
 import { afterSendingMs } from '../agent/closing-progress.ts'
-import type { Home } from '../home/home.ts'
 import type {
   FromWorker,
   PinChange,

@@ -3,8 +3,8 @@
 
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import type { Policy } from '@myelin/guard'
+import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId, TrustEntry } from '@myelin/identity'
-import type { PostQuantumPin } from '../admission/post-quantum-pins.ts'
 import type { PartialConfiguration } from '../configuration/config-settings.ts'
 
 /** The data with which a worker starts. */

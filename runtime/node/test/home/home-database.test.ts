@@ -14,8 +14,8 @@ import type { Logger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys, type TrustEntry } from '@myelin/identity'
 import { coreOf, createAgent, createAgentForOneCall, PeerMemory } from '@myelin/node'
-import { type Home, openHome } from '../../src/home/home.ts'
-import { removalsMax } from '../../src/home/home-entries.ts'
+import { type Home, openHome } from '../../../../packages/home/src/home.ts'
+import { removalsMax } from '../../../../packages/home/src/home-entries.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-home-'))
 after(() => rmSync(root, { recursive: true, force: true }))

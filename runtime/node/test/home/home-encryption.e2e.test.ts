@@ -9,7 +9,7 @@ import type { Store } from '@myelin/base'
 import { fileStore, memoryStore, systemRandom as random } from '@myelin/base/system'
 import { openHomeKey } from '@myelin/identity'
 import { createAgent, createAgentForOneCall, hasPassphrase, openHome } from '@myelin/node'
-import { encryptHome, hasPlainKey } from '../../src/home/home-encryption.ts'
+import { encryptHome, hasPlainKey } from '../../../../packages/home/src/home-encryption.ts'
 
 const slow = { tags: ['slow'] }
 const passphrase = 'eight long words that nobody else would guess'

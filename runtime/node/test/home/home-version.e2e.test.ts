@@ -10,7 +10,7 @@ import { test } from 'node:test'
 import { silentLogger as logger } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
 import { coreOf, createAgent, restoreFolder, saveFolder } from '@myelin/node'
-import { migrateHome, readHomeVersion } from '../../src/home/home-version.ts'
+import { migrateHome, readHomeVersion } from '../../../../packages/home/src/home-version.ts'
 
 async function usedHome() {
   const folder = await mkdtempDisposable(join(tmpdir(), 'myelin-home-version-'))

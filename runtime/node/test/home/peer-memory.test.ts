@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { memoryStore, systemRandom } from '@myelin/base/system'
 import { type AgentId, AgentKeys } from '@myelin/identity'
 import { PeerMemory } from '@myelin/node'
-import { rememberedPeersMax } from '../../src/home/limits.ts'
+import { rememberedPeersMax } from '../../../../packages/home/src/limits.ts'
 
 const agent = (): AgentId => AgentKeys.generate(systemRandom).agent
 const addresses = ['/ip4/192.0.2.1/tcp/4001']

@@ -8,8 +8,8 @@ import { type AgentId, agentIdOf, MeshKey } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { knownPeersMax } from '../../../../packages/connections/src/limits.ts'
-import { rememberedPeersMax } from '../../src/home/limits.ts'
-import { PeerMemory } from '../../src/home/peer-memory.ts'
+import { rememberedPeersMax } from '../../../../packages/home/src/limits.ts'
+import { PeerMemory } from '../../../../packages/home/src/peer-memory.ts'
 
 const stranger = (): AgentId => agentIdOf(systemRandom.fill(new Uint8Array(32)))
 const meshOptions = () =>

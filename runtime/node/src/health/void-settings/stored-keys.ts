@@ -2,9 +2,8 @@
 // public fields of the key files are read.
 
 import { parseBoundedJson, type Store, shellWord, utf8Decode } from '@myelin/base'
+import { keyFilesOf, postQuantumKeyPrefix } from '@myelin/home'
 import type { Configuration } from '../../configuration/config-settings.ts'
-import { keyFilesOf } from '../../home/agent-keys.ts'
-import { postQuantumKeyPrefix } from '../../home/post-quantum-key.ts'
 import type { VoidSetting } from './void-setting.ts'
 
 interface KeyFile {

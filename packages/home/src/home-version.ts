@@ -38,7 +38,7 @@ export async function writeHomeVersion(store: Store): Promise<void> {
 
 /** Converts the files that belong to no feature. That needs no keys, so a restore does it too. */
 export async function migrateOwnFiles(store: Store, found: number): Promise<void> {
-  if (found < 2) await (await import('../admission/migrations/pin-dates.ts')).addPinDates(store)
+  if (found < 2) await (await import('./migrations/pin-dates.ts')).addPinDates(store)
 }
 
 /** Runs `migrate` for an earlier home, unless another agent does. An agent also starts on a full or read-only disk. */

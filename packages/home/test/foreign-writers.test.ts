@@ -8,8 +8,8 @@ import { after, test } from 'node:test'
 import { utf8Encode } from '@myelin/base'
 import { systemRandom, writeFileAtomic } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
-import { openHome } from '../../src/home/home.ts'
-import { openMeshKey } from '../../src/home/mesh-key-file.ts'
+import { openHome } from '../src/home.ts'
+import { openMeshKey } from '../src/mesh-key-file.ts'
 
 const skip = process.platform === 'win32' && 'this system has no modes of that kind'
 const folder = mkdtempSync(join(tmpdir(), 'myelin-writers-'))

@@ -6,7 +6,7 @@ import type { Store } from '@myelin/base'
 import { refuseInFipsMode } from '@myelin/crypto'
 import { NodeError } from '@myelin/feature'
 import { type AgentId, type DocumentForm, parseAgentId, SharedDocument } from '@myelin/identity'
-import { postQuantumPinsMax, replacedKeysMax } from '../home/limits.ts'
+import { postQuantumPinsMax, replacedKeysMax } from './limits.ts'
 
 export interface PostQuantumPin {
   readonly agent: AgentId
