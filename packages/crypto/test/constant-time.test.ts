@@ -136,7 +136,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'runtime/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
   'packages/door/src/serving/piece-keys.ts': 'the constant mark of a piece',
   'runtime/node/src/health/certificate-health.ts': 'certificates',
-  'runtime/node/src/admission/hybrid-pins.ts': 'the hash of a public key',
+  'packages/admission/src/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
   'features/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
   'features/assistants/src/feature/directory/directory.ts': 'two rosters of one machine',

@@ -1,13 +1,12 @@
 // What the features of an agent share: its fabric, and what this process keeps for it. A feature picks the few members that it
 // uses, so that none knows the whole agent.
 
+import type { AgentAccess, AgentCertificates } from '@myelin/admission'
 import type { Metrics } from '@myelin/base'
 import type { Fabric, TopicMemory } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import type { PeerRecord, TrustStore } from '@myelin/identity'
-import type { AgentAccess } from './admission/agent-access.ts'
-import type { AgentCertificates } from './certificates/agent-certificates.ts'
 import type { Configuration } from './configuration/config-settings.ts'
 import type { Contacts } from './health/contacts.ts'
 import type { SettingEffects } from './health/setting-effects.ts'

@@ -1,5 +1,6 @@
 // The composition root of one agent: wires identity, session, guard, transport and fabric by a configuration.
 
+import { isAuditInUse } from '@myelin/audit'
 import { proxyOfUnknownCaller, silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
@@ -30,7 +31,6 @@ import type { NodeAgent } from './agent/node-agent.ts'
 import { withProtections } from './agent/protections.ts'
 import { startAgent } from './agent/start-agent.ts'
 import { avoidingHoles } from './agent/tunnel-route.ts'
-import { isAuditInUse } from './audit/late-audit.ts'
 import { Introductions } from './discovery/introductions.ts'
 import { featureList } from './features/feature-list.ts'
 import type { SettingsOf } from './features/feature-types.ts'

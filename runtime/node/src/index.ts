@@ -17,6 +17,7 @@
  * ```
  */
 
+export { readPolicyFile } from '@myelin/admission'
 export { nearestName } from '@myelin/base/options'
 export { frameworks, mechanisms } from '@myelin/compliance'
 export type { SyntaxResult } from '@myelin/config'
@@ -60,7 +61,6 @@ export {
 export { createLogger, type LogStream, streamSink } from '@myelin/logs'
 export type { SessionStream } from '@myelin/session'
 export { jsonType } from '@myelin/wire'
-export { readPolicyFile } from './admission/policy-file.ts'
 export type { CreateAgentOptions, TrustedPeer } from './agent/create-options.ts'
 export { type SignedEvidence, verifyEvidence } from './agent/evidence.ts'
 export { checkFipsMode } from './agent/fips-start.ts'

@@ -1,5 +1,7 @@
 // What the linter needs to read settings, homes and running agents as an agent does. It loads no agent.
 
+export { isNearItsEnd, rulesOf, unknownRole } from '@myelin/admission'
+export { notedAnchorUrls } from '@myelin/audit'
 export type { ConfigurationFault, Origin, SyntaxFaultCode, SyntaxResult } from '@myelin/config'
 export {
   type DeclaredSettings,
@@ -15,7 +17,6 @@ export {
 } from '@myelin/config'
 export type { FeatureHealth, HealthReport } from '@myelin/feature'
 export { isAgentHome, keyFileName, staticKeyFileName } from '@myelin/home'
-export { rulesOf, unknownRole } from './admission/access-rules.ts'
 export type { SignedEvidence } from './agent/evidence.ts'
 export type { NodeAgent } from './agent/node-agent.ts'
 export {
@@ -24,8 +25,6 @@ export {
   runtimeRisksOf,
   runtimeVariables,
 } from './agent/runtime-risks.ts'
-export { notedAnchorUrls } from './audit/anchor-state.ts'
-export { isNearItsEnd } from './certificates/certificate-expiry.ts'
 export type { Configuration, PartialConfiguration } from './configuration/config-settings.ts'
 export { mergeConfiguration } from './configuration/configuration.ts'
 export { declaredSettings } from './configuration/declared-settings.ts'

@@ -1,5 +1,6 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
+import type { AgentCertificates, PeerJudge } from '@myelin/admission'
 import { type Clock, hexEncode, kib, type Logger, ownVersion, type Random } from '@myelin/base'
 import { explicitValue } from '@myelin/config'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
@@ -15,8 +16,6 @@ import {
   type SuiteName,
   sessionEnvironment,
 } from '@myelin/session'
-import type { PeerJudge } from '../admission/peer-judge.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { CreateAgentOptions } from './create-options.ts'
 import type { OwnRecord } from './own-record.ts'

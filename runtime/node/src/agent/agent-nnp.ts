@@ -1,6 +1,7 @@
 // Accepts peers that support only the neural network protocol. The same authorities, roles, rules
 // and restraints apply to them as in sessions, and their messages go to the same handlers.
 
+import type { AgentAccess, AgentCertificates } from '@myelin/admission'
 import { type Clock, err, type Logger, type Metrics, ok } from '@myelin/base'
 import { dialOptions } from '@myelin/config'
 import type { Fabric } from '@myelin/fabric'
@@ -14,8 +15,6 @@ import {
   decodeCertificate,
   networkOf,
 } from '@myelin/identity/x509'
-import type { AgentAccess } from '../admission/agent-access.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 
 export interface AgentNnpParts {

@@ -1,12 +1,12 @@
 // Turns the options of `createAgent` into a validated configuration, and handles what programs pass
 // as text instead of files.
 
+import type { CertificateMaterial } from '@myelin/admission'
 import { custom } from '@myelin/base/check'
 import { is, type OptionRules, optionCheck, rolesRule } from '@myelin/base/options'
 import { describeFault } from '@myelin/config'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
-import type { CertificateMaterial } from '../certificates/certificate-material.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { loadConfiguration } from '../configuration/configuration.ts'
 import { codeOptions } from '../configuration/declared-settings.ts'

@@ -1,5 +1,6 @@
 // What an agent knows of its peers from the start, and what it remembers of them.
 
+import { isChosen, peerRoomOf } from '@myelin/admission'
 import { type Clock, describeError, type Logger } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
@@ -9,7 +10,6 @@ import { type PostQuantumPins, readFingerprint } from '@myelin/home'
 import { type AgentId, isOnlyRelay, parseAgentId, rolesOr, type TrustStore } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withoutOnions } from '@myelin/transport/hidden-address'
-import { isChosen, peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import { isStop } from '../health/contacts.ts'

@@ -2,6 +2,8 @@
 // memory, TLS, WebSocket and QUIC. They are used for listening and for connecting.
 
 import { getCACertificates, rootCertificates } from 'node:tls'
+import type { AgentAccess, AgentCertificates } from '@myelin/admission'
+import { openTlsFiles, stapleVerifier } from '@myelin/admission'
 import type { Logger } from '@myelin/base'
 import { dialOptions } from '@myelin/config'
 import { refuseInFipsMode } from '@myelin/crypto'
@@ -21,10 +23,6 @@ import {
   websocket,
   withSharedMemory,
 } from '@myelin/transport'
-import type { AgentAccess } from '../admission/agent-access.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
-import { stapleVerifier } from '../certificates/must-staple.ts'
-import { openTlsFiles } from '../certificates/tls-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 
 /** Key and certificates as PEM, for programs that do not keep them in files. */

@@ -1,6 +1,16 @@
 // What an agent has before it speaks to others: its home, certificates, permissions and record. Everything is closed with the
 // agent, in reverse order.
 
+import {
+  type AgentAccess,
+  AgentCertificates,
+  type MeshTrust,
+  openAgentAccess,
+  openMeshTrust,
+  peerRoomOf,
+} from '@myelin/admission'
+import type { Auditing } from '@myelin/audit'
+import { openAgentAudit } from '@myelin/audit'
 import type { Clock, Logger, Random } from '@myelin/base'
 import { httpRules } from '@myelin/config'
 import { isolationFileName, NodeError } from '@myelin/feature'
@@ -24,12 +34,6 @@ import {
 import type { MailStore } from '@myelin/mail'
 import { withUrlPath } from '@myelin/transport/url-path'
 import { builtInMessageTypes, type MessageTypes } from '@myelin/wire'
-import { type AgentAccess, openAgentAccess } from '../admission/agent-access.ts'
-import { type MeshTrust, openMeshTrust } from '../admission/mesh-trust.ts'
-import { peerRoomOf } from '../admission/peer-room.ts'
-import { openAgentAudit } from '../audit/agent-audit.ts'
-import type { Auditing } from '../audit/late-audit.ts'
-import { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { featureList } from '../features/feature-list.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'

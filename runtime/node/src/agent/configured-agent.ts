@@ -1,5 +1,6 @@
 // One agent of this process: it holds its fabric and what belongs to it, and closes all of it in the reverse order of opening.
 
+import { HomeWatch, reviewSessions, SecondRuns, watchExpiry } from '@myelin/admission'
 import type { Metrics } from '@myelin/base'
 import { checkOptions } from '@myelin/base/options'
 import {
@@ -20,11 +21,7 @@ import type { NnpEndpoint } from '@myelin/gateway'
 import { issueAccessToken } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '@myelin/identity'
-import { HomeWatch } from '../admission/home-watch.ts'
-import { SecondRuns } from '../admission/second-runs.ts'
-import { reviewSessions } from '../admission/session-review.ts'
 import { restoreHealth } from '../backup/restore-todo.ts'
-import { watchExpiry } from '../certificates/certificate-expiry.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord, settingEffects, topicRecords } from '../core.ts'
 import { PeerDiscovery } from '../discovery/agent-discovery.ts'

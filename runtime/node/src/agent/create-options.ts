@@ -1,5 +1,6 @@
 // What `createAgent` takes: the settings of the configuration, and what only code can give.
 
+import type { CertificateMaterial } from '@myelin/admission'
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import type { Aead } from '@myelin/crypto'
 import type { AnyFeature, Isolation } from '@myelin/feature'
@@ -8,7 +9,6 @@ import type { AgentId } from '@myelin/identity'
 import type { MailStore } from '@myelin/mail'
 import type { Discovery } from '@myelin/overlay'
 import type { DatagramTransport, StreamTransport } from '@myelin/transport'
-import type { CertificateMaterial } from '../certificates/certificate-material.ts'
 import type { PartialConfiguration } from '../configuration/config-settings.ts'
 import type { TlsMaterial } from './agent-transports.ts'
 import type { NodeAgent } from './node-agent.ts'

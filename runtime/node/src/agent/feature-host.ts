@@ -1,6 +1,9 @@
 // What an agent gives its features. Each built-in feature declares what more it needs as its `core`, and
 // the compiler checks here that it gets that.
 
+import type { AgentAccess, AgentCertificates, MeshTrust } from '@myelin/admission'
+import { anonymousPathCheck, CarriedCredentials, isUnshown } from '@myelin/admission'
+import type { Auditing } from '@myelin/audit'
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { httpRules } from '@myelin/config'
 import type { KnownPeer } from '@myelin/fabric'
@@ -11,13 +14,6 @@ import { openAgentKeys } from '@myelin/home'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { MailStore } from '@myelin/mail'
 import type { SessionEnvironment } from '@myelin/session'
-import type { AgentAccess } from '../admission/agent-access.ts'
-import { anonymousPathCheck } from '../admission/anonymous-paths.ts'
-import { CarriedCredentials } from '../admission/carried-credentials.ts'
-import type { MeshTrust } from '../admission/mesh-trust.ts'
-import { isUnshown } from '../admission/peer-facts.ts'
-import type { Auditing } from '../audit/late-audit.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
@@ -136,11 +132,11 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
       const choice = { settings: configuration.tls, hasIdentity: false, hasAuthorities: false }
-      return (await import('../certificates/tls-files.ts')).openTlsFiles(state.certificates, choice)
+      return (await import('@myelin/admission/tls-files')).openTlsFiles(state.certificates, choice)
     },
     credentials: new CarriedCredentials(agent.fabric, state.certificates, access.judge),
     openLapseCalls: async (type: string, isParty: (peer: AgentId) => boolean) =>
-      new (await import('../certificates/lapse-calls.ts')).LapseCalls({
+      new (await import('@myelin/admission/lapse-calls')).LapseCalls({
         type,
         isParty: (peer) => isParty(peer) && !access.judge.isShut(peer),
         fabric: agent.fabric,

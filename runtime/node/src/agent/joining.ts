@@ -1,6 +1,8 @@
 // How an agent enters a swarm: with a token that one of its members has issued.
 
 import { isDeepStrictEqual } from 'node:util'
+import type { AgentAccess } from '@myelin/admission'
+import { unknownRole } from '@myelin/admission'
 import { type Clock, MyelinError, type Random } from '@myelin/base'
 import { is, optionCheck, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
@@ -18,8 +20,6 @@ import {
 } from '@myelin/identity'
 import { splitPeer } from '@myelin/transport'
 import { withUrlPath } from '@myelin/transport/url-path'
-import { unknownRole } from '../admission/access-rules.ts'
-import type { AgentAccess } from '../admission/agent-access.ts'
 
 export interface JoinTokenOptions {
   /** What the joining agent may do. By default it is a `peer`: messages, streams, mail and its own jobs. */

@@ -1,10 +1,10 @@
 // What a running agent does when the file of its mesh key has a new one.
 
+import type { MeshTrust } from '@myelin/admission'
+import { watchMeshKey } from '@myelin/admission'
 import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import type { AgentId, MeshKey } from '@myelin/identity'
-import { watchMeshKey } from '../admission/mesh-key-watch.ts'
-import type { MeshTrust } from '../admission/mesh-trust.ts'
 import type { PeerDiscovery } from '../discovery/agent-discovery.ts'
 import type { OwnRecord } from './own-record.ts'
 

@@ -1,6 +1,7 @@
 // An agent as the program that runs it sees it: about twenty members for what every program does, and groups of members for
 // the rest.
 
+import type { AgentAccess, AgentCertificates } from '@myelin/admission'
 import type { Metrics } from '@myelin/base'
 import type {
   Agent,
@@ -25,8 +26,6 @@ import type { AuditLog } from '@myelin/guard/audit'
 import type { AgentId, JoinTokenBook, PeerRecord, TrustStore } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import type { AgentNat } from '@myelin/nat'
-import type { AgentAccess } from '../admission/agent-access.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import type { Configuration, PartialConfiguration } from '../configuration/config-settings.ts'
 import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'

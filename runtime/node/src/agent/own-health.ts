@@ -1,10 +1,10 @@
 // What a running agent says of the parts that belong to no feature.
 
 import { dirname } from 'node:path'
+import { ownCertificates } from '@myelin/admission'
 import type { FeatureHealth } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { adviceOn } from '@myelin/storage'
-import { ownCertificates } from '../certificates/certificate-expiry.ts'
 import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'

@@ -1,6 +1,7 @@
 // Carries over what the original home has learned from its authority: revocation lists, distrusted
 // issuers, removed roots, and the last certificates of peers, by which a revoked peer is refused if it shows none.
 
+import { decodeStoredList, storedListsFolder } from '@myelin/admission'
 import { emptyBytes, equalBytes, type Store } from '@myelin/base'
 import { knownCertificatesFolder, storedChain } from '@myelin/home'
 import { hasCapabilities } from '@myelin/identity'
@@ -15,7 +16,6 @@ import {
   modernAlgorithms,
   type RevocationList,
 } from '@myelin/identity/x509'
-import { decodeStoredList, storedListsFolder } from '../certificates/stored-lists.ts'
 import type { Comparison } from './later-changes.ts'
 
 /** Far more than an authority has issuers, and far less than a verifier keeps. */

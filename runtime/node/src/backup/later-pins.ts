@@ -1,5 +1,6 @@
 // Carries over the keys by which the original home knows its peers, and which peers it hides.
 
+import { hybridPinsFolder } from '@myelin/admission'
 import { emptyBytes, equalBytes } from '@myelin/base'
 import { equalConstantTime } from '@myelin/crypto'
 import { hiddenFolder } from '@myelin/feature'
@@ -10,7 +11,6 @@ import {
   withReplacedKeys,
 } from '@myelin/home'
 import { type AgentId, parseAgentId } from '@myelin/identity'
-import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
 import type { Comparison } from './later-changes.ts'
 
 export async function carryOverPins(

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { revokedAgentsForm } from '@myelin/admission'
 import { describeError } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import {
@@ -24,7 +25,6 @@ import {
   trustForm,
 } from '@myelin/identity'
 import { readDatabaseCopy } from '@myelin/storage'
-import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { backupError } from './backup-format.ts'
 import {
   carryOverDistrust,

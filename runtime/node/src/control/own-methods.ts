@@ -1,5 +1,6 @@
 // The methods of an agent that belong to no feature. Payloads are encoded by their type, in base64url. Pure.
 
+import type { PeerExplanation } from '@myelin/admission'
 import type { MetricFamily } from '@myelin/base'
 import {
   about,
@@ -39,7 +40,6 @@ import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId, JoinTokenBook, TrustEntry } from '@myelin/identity'
 import { mailPathNames, mailPriorities, mailTtlMsMax, type PathExplanation } from '@myelin/mail'
 import type { NatReport } from '@myelin/nat'
-import type { PeerExplanation } from '../admission/peer-explanation.ts'
 import type { SignedEvidence } from '../agent/evidence.ts'
 import type { Services } from '../agent/services.ts'
 import type { KnownAgent, Topology } from '../agent/topology.ts'

@@ -3,9 +3,9 @@
 // that the new rules exclude. Renewed key and certificate files with unchanged names are applied as
 // well.
 
+import { renewedFiles } from '@myelin/admission'
 import { settingAt } from '@myelin/config'
 import type { AnyFeature } from '@myelin/feature'
-import { renewedFiles } from '../certificates/pem-files.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { declaredSettings } from '../configuration/declared-settings.ts'
 import type { ReloadOutcome } from '../control/control-results.ts'

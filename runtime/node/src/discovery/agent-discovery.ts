@@ -3,6 +3,7 @@
 // ones, and members of the same mesh, as far as that is known before a session proves it. They stay
 // connected, up to a limit.
 
+import type { MeshTrust } from '@myelin/admission'
 import {
   type Clock,
   describeError,
@@ -26,7 +27,6 @@ import type {
 import { Directory } from '@myelin/overlay/basics'
 import { splitPeer, tunnelTarget } from '@myelin/transport'
 import { hasSiteCode, withoutOnions } from '@myelin/transport/hidden-address'
-import type { MeshTrust } from '../admission/mesh-trust.ts'
 import { type AgentCore, publicRecord } from '../core.ts'
 import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { nameWaitMs } from './limits.ts'

@@ -1,8 +1,7 @@
 // What the health report says of the anchors of the audit log.
 
+import type { AnchorState, AuditAnchors } from '@myelin/audit'
 import type { FeatureHealth } from '@myelin/feature'
-import type { AnchorState } from '../audit/anchor-state.ts'
-import type { AuditAnchors } from '../audit/late-audit.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { spanText } from './health-lines.ts'
 
@@ -63,7 +62,7 @@ export async function restingAnchors(
   nowMs: number,
 ): Promise<readonly FeatureHealth[]> {
   if (audit.rekorUrl === undefined) return []
-  const noted = await (await import('../audit/noted-anchors.ts')).notedAnchors(home, audit)
+  const noted = await (await import('@myelin/audit/noted-anchors')).notedAnchors(home, audit)
   if (noted === undefined) return []
   const { state, size } = noted
   if (state !== undefined)

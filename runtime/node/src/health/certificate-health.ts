@@ -1,14 +1,12 @@
 // What the health report says of the agent's own certificate: whether peers accept it, how its last
 // renewal has ended, and when it expires.
 
+import { AgentCertificates, notedOf, ownCertificates } from '@myelin/admission'
 import type { HeldCertificate, Trust } from '@myelin/authority'
 import { equalBytes, type Store } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import type { FeatureHealth } from '@myelin/feature'
 import { type Certificate, CertificateVerifier, decodeCertificate } from '@myelin/identity/x509'
-import { AgentCertificates } from '../certificates/agent-certificates.ts'
-import { ownCertificates } from '../certificates/certificate-expiry.ts'
-import { notedOf } from '../certificates/certificate-notes.ts'
 import { certificateLines, enrolAgain, replaceFile } from './health-lines.ts'
 
 const refusals: Readonly<Record<string, string>> = {

@@ -2,10 +2,10 @@
 
 import { access, constants, statfs } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { isNearItsEnd } from '@myelin/admission'
 import { describeError, shellWord } from '@myelin/base'
 import type { FeatureHealth } from '@myelin/feature'
 import { type Certificate, nameText } from '@myelin/identity/x509'
-import { isNearItsEnd } from '../certificates/certificate-expiry.ts'
 
 const mib = 1024 ** 2
 /** Mail, logs and the audit log stop if less than this is free. */

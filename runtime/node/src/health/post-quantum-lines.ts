@@ -1,8 +1,8 @@
 // What an agent says of post-quantum authentication. Nothing, unless it has a key or a pin.
 
+import type { PostQuantumRule } from '@myelin/admission'
 import type { FeatureHealth } from '@myelin/feature'
 import { type Certificate, certifiedKeyOf } from '@myelin/identity/x509'
-import type { PostQuantumRule } from '../admission/post-quantum-rule.ts'
 import { counted } from './health-lines.ts'
 
 /** Undefined unless the agent's own certificate names a key that it cannot prove. */

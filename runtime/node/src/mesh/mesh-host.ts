@@ -1,12 +1,11 @@
 // What the mesh needs of its agent.
 
+import type { AgentAccess, AgentCertificates } from '@myelin/admission'
 import type { Metrics } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import type { PeerRecord } from '@myelin/identity'
-import type { AgentAccess } from '../admission/agent-access.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 
 export interface MeshHost {
   readonly fabric: Fabric

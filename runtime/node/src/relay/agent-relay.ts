@@ -2,6 +2,7 @@
 // relays, gets its own mail from relays, and keeps mail for others if its settings say so.
 
 import { join } from 'node:path'
+import { peerRoomOf } from '@myelin/admission'
 import {
   type Clock,
   type Logger,
@@ -28,7 +29,6 @@ import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { MailRelay, MemoryMailStore, RecordBook, sealedPath } from '@myelin/mail'
 import { LastingMailStore } from '@myelin/mail/store'
 import { splitPeer } from '@myelin/transport'
-import { peerRoomOf } from '../admission/peer-room.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { serveCertificates } from '../mesh/certificate-question.ts'
 import type { AgentEngine } from './agent-engine.ts'

@@ -1,9 +1,9 @@
 // Keeps mail in the outbox while its recipient lacks something that this agent requires of its peers.
 // A session would refuse such a recipient, but a relay, a bundle or a mix would deliver to it.
 
+import type { PeerJudge } from '@myelin/admission'
 import { type Clock, choreClock, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { PeerJudge } from '../admission/peer-judge.ts'
 
 interface RecipientCheckParts {
   readonly judge: Pick<PeerJudge, 'unmetBy'>

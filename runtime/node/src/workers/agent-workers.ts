@@ -8,6 +8,7 @@
 // is replayed to another worker, that worker answers, but the sender cannot use the answer.
 
 import { availableParallelism } from 'node:os'
+import { hybridPinsFolder, revokedAgentsForm } from '@myelin/admission'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
@@ -27,8 +28,6 @@ import {
 import { encryptHome } from '@myelin/home/home-encryption'
 import type { DocumentForm } from '@myelin/identity'
 import { MailKeys, SharedDocument } from '@myelin/identity'
-import { hybridPinsFolder } from '../admission/hybrid-pins.ts'
-import { revokedAgentsForm } from '../admission/revoked-agents.ts'
 import { configurationOf, startOf } from '../agent/agent-options.ts'
 import type { CreateAgentOptions } from '../agent/create-options.ts'
 import { checkFipsMode } from '../agent/fips-start.ts'

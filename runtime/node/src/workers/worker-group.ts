@@ -2,6 +2,7 @@
 // of trust and of pinned keys among them.
 
 import type { Worker } from 'node:worker_threads'
+import { homeLookMs, removalReason } from '@myelin/admission'
 import type { Timer } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { startThread, systemClock } from '@myelin/base/system'
@@ -10,8 +11,6 @@ import { NodeError } from '@myelin/feature'
 import type { Home } from '@myelin/home'
 import { certifiedPin, type PostQuantumPins } from '@myelin/home'
 import type { AgentId, SharedDocument, TrustStore } from '@myelin/identity'
-import { homeLookMs } from '../admission/home-watch.ts'
-import { removalReason } from '../admission/revoked-agents.ts'
 import { afterSendingMs } from '../agent/closing-progress.ts'
 import type {
   FromWorker,

@@ -16,7 +16,7 @@ import {
 } from '@myelin/node'
 import type { DiscoveryEvent } from '@myelin/overlay'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { MeshTrust } from '../../src/admission/mesh-trust.ts'
+import { MeshTrust } from '../../../../packages/admission/src/mesh-trust.ts'
 
 const key = MeshKey.generate(systemRandom).toText()
 

@@ -38,10 +38,10 @@ const common = [
   'fabric/src/fabric.ts',
   // It asks only what may leave.
   'fabric/src/messages/early.ts',
-  'node/src/admission/judgement-cache.ts',
+  'admission/src/judgement-cache.ts',
   // It asks only whether what an agent has signed earlier still counts in a job.
-  'node/src/admission/past-rights.ts',
-  'node/src/admission/peer-judge.ts',
+  'admission/src/past-rights.ts',
+  'admission/src/peer-judge.ts',
   // It asks only which topics a peer may be told of.
   'node/src/agent/services.ts',
 ]
@@ -50,7 +50,7 @@ const common = [
 const radio = 'dtn/src/feature/radios/agent-radio.ts'
 
 /** Side sessions, in the column of calls between the members of an authority. */
-const side = 'node/src/certificates/lapse-calls.ts'
+const side = 'admission/src/certificates/lapse-calls.ts'
 
 /** A visitor has no id that a state could belong to. It has a table of its own, in visit-matrix.ts. */
 const visits = ['credentials/src/feature/visit.ts', 'credentials/src/feature/visitor.ts']

@@ -22,7 +22,10 @@ import {
   saveFolder,
 } from '@myelin/node'
 import { eventually, VirtualClock } from '@myelin/testkit'
-import { decodeStoredList, storedListsFolder } from '../../src/certificates/stored-lists.ts'
+import {
+  decodeStoredList,
+  storedListsFolder,
+} from '../../../../packages/admission/src/certificates/stored-lists.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-stored-lists-'))
 after(() => rmSync(root, { recursive: true, force: true }))

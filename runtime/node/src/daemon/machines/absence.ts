@@ -1,8 +1,8 @@
 // Why a machine has no session with this agent. Pure.
 
+import { isUnshown } from '@myelin/admission'
 import type { Tone } from '@myelin/feature'
 import type { Judgement, RecordedEvent, Restraint } from '@myelin/guard'
-import { isUnshown } from '../../admission/peer-facts.ts'
 import { bestOf, type KnownMachine } from '../../control/known-machines.ts'
 import { type Failure, isStop } from '../../health/contacts.ts'
 

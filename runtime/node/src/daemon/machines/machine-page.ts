@@ -1,5 +1,6 @@
 // The page of one machine: its connection or why it has none, its rights, and its addresses.
 
+import { vouchers } from '@myelin/admission'
 import { redactAddresses } from '@myelin/base'
 import { holeTransportName } from '@myelin/fabric'
 import {
@@ -13,7 +14,6 @@ import {
 import { blockOf } from '@myelin/guard'
 import { parseAgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
-import { vouchers } from '../../admission/peer-explanation.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { PeerNames } from '../../control/peer-names.ts'
 import { waysTo } from '../../control/peer-ways.ts'

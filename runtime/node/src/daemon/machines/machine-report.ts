@@ -1,12 +1,12 @@
 // What the dashboard says of each machine. It only reads what the agent has, so it sends nothing and wakes no session.
 
+import { isHandshakeRefusal } from '@myelin/admission'
 import { holeTransportName, isIndirect } from '@myelin/fabric'
 import { type Cell, type Phrase, plainReason, type ViewAction } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import type { Session } from '@myelin/session'
 import { darkTransportName, onionTransportName } from '@myelin/transport/hidden-address'
-import { isHandshakeRefusal } from '../../admission/refusals.ts'
 import type { NodeAgent } from '../../agent/node-agent.ts'
 import { type KnownMachine, knownMachines } from '../../control/known-machines.ts'
 import { PeerNames } from '../../control/peer-names.ts'

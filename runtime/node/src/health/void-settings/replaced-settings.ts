@@ -1,9 +1,9 @@
 // Settings that the policy file replaces, or an option that a program passes.
 
 import { isDeepStrictEqual } from 'node:util'
+import { rulesOf } from '@myelin/admission'
 import { settingAt } from '@myelin/config'
 import type { Rules } from '@myelin/guard'
-import { rulesOf } from '../../admission/access-rules.ts'
 import { changedSettings, type SettingFacts, type VoidSetting } from './void-setting.ts'
 
 /** Where each setting stands in the rules of the guard, and whether a lower or a higher value is stricter. */

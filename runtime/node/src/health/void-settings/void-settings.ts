@@ -2,13 +2,11 @@
 // for stops a start and a reload. The others bring a warning. The health report shows both kinds,
 // also for an agent that does not run.
 
+import { heldCertificateName, readPolicyFile, rulesOf } from '@myelin/admission'
 import type { Logger, Store } from '@myelin/base'
 import { fileStore } from '@myelin/base/system'
 import { type FeatureHealth, NodeError } from '@myelin/feature'
 import type { Rules } from '@myelin/guard'
-import { rulesOf } from '../../admission/access-rules.ts'
-import { readPolicyFile } from '../../admission/policy-file.ts'
-import { heldCertificateName } from '../../certificates/agent-certificates.ts'
 import type { Configuration } from '../../configuration/config-settings.ts'
 import { voidByWiderRoles } from './attested-roles.ts'
 import { coreDependencies } from './dependent-settings.ts'

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { PeerInfo } from '@myelin/fabric'
 import type { Session } from '@myelin/session'
 import { VirtualClock } from '@myelin/testkit'
-import { type ReviewParts, reviewSessions } from '../../src/admission/session-review.ts'
+import { type ReviewParts, reviewSessions } from '../src/session-review.ts'
 
 function scene() {
   const clock = new VirtualClock()

@@ -5,7 +5,7 @@ import type { Fabric } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import { decodeCredentials } from '@myelin/session'
-import { AgentCertificates } from '../certificates/agent-certificates.ts'
+import { AgentCertificates } from './certificates/agent-certificates.ts'
 import { unshownKeyFaults } from './peer-facts.ts'
 import type { PeerJudge } from './peer-judge.ts'
 

@@ -1,10 +1,10 @@
 // Puts admissions into the audit log, also those of peers that come without a session.
 
+import type { Auditing } from '@myelin/audit'
+import { securityRecord } from '@myelin/audit'
 import { type Clock, RecentMap } from '@myelin/base'
 import { type AgentId, type CapabilityMask, capabilityNames } from '@myelin/identity'
 import type { Admission, Candidate } from '@myelin/session'
-import { securityRecord } from '../audit/agent-audit.ts'
-import type { Auditing } from '../audit/late-audit.ts'
 
 interface AdmissionAuditParts {
   readonly audit: Auditing

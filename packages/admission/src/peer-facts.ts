@@ -17,7 +17,7 @@ import {
 } from '@myelin/identity'
 import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
-import type { PeerCertificates } from '../certificates/peer-certificates.ts'
+import type { PeerCertificates } from './certificates/peer-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 
 const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const

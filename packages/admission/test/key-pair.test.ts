@@ -5,7 +5,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { decodePem, pemProblem, selfSigned } from '@myelin/identity/x509'
-import { keyPairFault } from '../../src/certificates/key-pair.ts'
+import { keyPairFault } from '../src/certificates/key-pair.ts'
 
 const made = () => selfSigned(['agent.example'], { clock: systemClock, random: systemRandom })
 const [{ key, cert }, { cert: other }] = [await made(), await made()]

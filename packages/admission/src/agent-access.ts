@@ -1,6 +1,7 @@
 // Permissions at one agent: the guard with the rules of configuration and policy file, the
 // detectors, and the response to their alarms.
 
+import type { Auditing } from '@myelin/audit'
 import { type Clock, choreClock, type Logger, type Random, type Timer } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import { fileState } from '@myelin/config'
@@ -23,9 +24,8 @@ import type { AgentId, PeerRecord, TrustChange, TrustEntry } from '@myelin/ident
 import type { Session } from '@myelin/session'
 import { restoreConfirmation, restoreHold } from '@myelin/storage'
 import { splitPeer } from '@myelin/transport'
-import type { Auditing } from '../audit/late-audit.ts'
-import type { AgentCertificates } from '../certificates/agent-certificates.ts'
 import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rules.ts'
+import type { AgentCertificates } from './certificates/agent-certificates.ts'
 import { HybridPins } from './hybrid-pins.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 import type { CertificateRule } from './peer-facts.ts'

@@ -9,7 +9,7 @@ import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import type { AgentId } from '@myelin/identity'
 import type { Session } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
-import type { LapseCalls } from '../../src/certificates/lapse-calls.ts'
+import type { LapseCalls } from '../src/certificates/lapse-calls.ts'
 
 interface Core {
   openLapseCalls(type: string, isParty: (peer: AgentId) => boolean): Promise<LapseCalls>

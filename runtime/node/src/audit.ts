@@ -8,6 +8,7 @@ import type { AuditReader } from '@myelin/guard/audit'
 export {
   AuditDatabase,
   agentLogKey,
+  auditFileOf,
   exportTiles,
   httpWitness,
   logKeyOfOrigin,
@@ -24,7 +25,6 @@ export {
   checkAnchors,
   rekorKeyOf,
 } from '@myelin/audit/anchors'
-export { auditFileOf } from './agent-audit.ts'
 
 /** Opens a log for reading: its file, or a folder of tiles. Throws `NODE_AUDIT` if there is none. */
 export function openLog(path: string): AuditReader & Disposable {
