@@ -59,6 +59,8 @@ export {
   type SubmitOptions,
 } from '@myelin/jobs'
 export { createLogger, type LogStream, streamSink } from '@myelin/logs'
+export type { AnycastOptions } from '@myelin/mesh'
+export type { AgentMesh } from '@myelin/mesh/agent-mesh'
 export type { SessionStream } from '@myelin/session'
 export { jsonType } from '@myelin/wire'
 export type { CreateAgentOptions, TrustedPeer } from './agent/create-options.ts'
@@ -113,8 +115,6 @@ export { openDoor } from './door/serve-door.ts'
 export type { AgentFeatures } from './features/agent-features.ts'
 export { judgeDisk, spanText } from './health/health-lines.ts'
 export { restingHealth } from './health/resting-health.ts'
-export type { AgentMesh } from './mesh/agent-mesh.ts'
-export type { AnycastOptions } from './mesh/anycast.ts'
 export type { AgentResources } from './resources/agent-resources.ts'
 export { startDaemon } from './start-daemon.ts'
 export {

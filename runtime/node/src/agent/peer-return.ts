@@ -5,8 +5,8 @@
 import { backoffMs, type Clock, type Random, type Timer } from '@myelin/base'
 import type { PeerEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import type { AgentMesh } from '@myelin/mesh'
 import type { AgentCore } from '../core.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { peersOf } from './agent-peers.ts'
 
 /** The least pause before a call, in which the process of a program without other work ends. */

@@ -13,10 +13,10 @@ import {
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
+import type { AgentMesh } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { isFeatureType } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 
 /** Options of `agent.network.services`. */
 export interface ServicesOptions {

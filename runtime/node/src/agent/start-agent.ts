@@ -36,7 +36,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   const agent = creation.agent()
   const state = { configuration, home, mailKeys, mailStore, clock, random, logger }
   // Loaded before the agent listens, so that no session waits for it.
-  const { AgentMesh } = configuration.mesh.isOn ? await import('../mesh/agent-mesh.ts') : {}
+  const { AgentMesh } = configuration.mesh.isOn ? await import('@myelin/mesh/agent-mesh') : {}
   await publicRecord.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)

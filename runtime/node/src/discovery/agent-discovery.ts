@@ -16,6 +16,7 @@ import {
 import { checkOptions, is } from '@myelin/base/options'
 import { peerFault } from '@myelin/feature'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type {
   Discovery,
   DiscoveryEvent,
@@ -28,7 +29,6 @@ import { Directory } from '@myelin/overlay/basics'
 import { splitPeer, tunnelTarget } from '@myelin/transport'
 import { hasSiteCode, withoutOnions } from '@myelin/transport/hidden-address'
 import { type AgentCore, publicRecord } from '../core.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { nameWaitMs } from './limits.ts'
 import type { NameWait } from './name-search.ts'
 

@@ -1,7 +1,7 @@
 // Finds the agents that the members of the mesh know. Membership reports them, and this passes them on.
 
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { Discovery } from '@myelin/overlay'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 
 export function gossip(mesh: AgentMesh): Discovery {
   return {

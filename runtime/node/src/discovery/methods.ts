@@ -4,10 +4,10 @@ import type { Clock, Logger, Random } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { Discovery } from '@myelin/overlay'
 import { splitPeer } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { gossip } from './gossip.ts'
 
 export interface WaysParts {

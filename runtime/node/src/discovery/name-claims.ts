@@ -7,7 +7,7 @@
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
 import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import { earlierHoldersMax, lookupValidMs, rememberedNamesMax } from './limits.ts'
 
 export interface NameClaimParts {

@@ -2,8 +2,8 @@
 
 import { isPlaceholder } from '@myelin/door'
 import type { LocalProgram } from '@myelin/fabric/local'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { programsOf } from '../programs/agent-programs.ts'
 import { messagingOf } from '../programs/program-members.ts'
 import { programMesh } from '../programs/program-mesh.ts'

@@ -6,10 +6,10 @@ import type { PeerInfo } from '@myelin/fabric'
 import type { Home } from '@myelin/home'
 import { type AgentId, fileKeys, type SigningKey } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { StreamTransport } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 
 export interface AgentLibp2pParts {
   readonly configuration: Configuration

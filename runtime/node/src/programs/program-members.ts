@@ -2,8 +2,8 @@
 
 import type { DoorAgent } from '@myelin/door'
 import type { LocalProgram } from '@myelin/fabric/local'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { NodeAgent } from '../agent/node-agent.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
 import { programMesh } from './program-mesh.ts'
 
 export type MessagingMembers = Pick<

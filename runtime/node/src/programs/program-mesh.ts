@@ -2,9 +2,9 @@
 
 import { acceptMeshContracts, type Handler, type PublicationHandler } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
+import { type LocalPool, localPool } from '@myelin/mesh'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { MessageTypes } from '@myelin/wire'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import { type LocalPool, localPool } from '../mesh/local-pool.ts'
 import { overlay } from './overlay.ts'
 
 type Members = 'publish' | 'broadcast' | 'subscribe' | 'serve' | 'anycast' | 'anycastStream'

@@ -28,9 +28,9 @@ import type { Home } from '@myelin/home'
 import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { MailRelay, MemoryMailStore, RecordBook, sealedPath } from '@myelin/mail'
 import { LastingMailStore } from '@myelin/mail/store'
+import { serveCertificates } from '@myelin/mesh'
 import { splitPeer } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
-import { serveCertificates } from '../mesh/certificate-question.ts'
 import type { AgentEngine } from './agent-engine.ts'
 import { RecipientCheck } from './recipient-check.ts'
 import {
@@ -164,7 +164,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   }
   const quiet = recipients(async (id) => {
     if (agent.mesh?.member(id)?.state !== 'alive' || !judge.awaitsSession(id)) return
-    await (await import('../mesh/agent-mesh.ts')).AgentMesh.introduceAll(agent.mesh.plain)
+    await (await import('@myelin/mesh/agent-mesh')).AgentMesh.introduceAll(agent.mesh.plain)
   })
   const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
   const { refusalOf } = recipients(async (id) => {

@@ -3,10 +3,10 @@ import { judgeOf } from '@myelin/fabric'
 import { isLapse, type Judgement } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
 import { type MailStore, type SealedIntakeFault, takeSealedMail, unwrapMail } from '@myelin/mail'
+import { askForCertificate } from '@myelin/mesh'
+import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { Credentials } from '@myelin/session'
 import type { AgentCore, publicRecord } from '../core.ts'
-import type { AgentMesh } from '../mesh/agent-mesh.ts'
-import { askForCertificate } from '../mesh/certificate-question.ts'
 import type { DeferredParcels } from './deferred-parcels.ts'
 
 /** Faults that no relay can solve. */

@@ -6,8 +6,8 @@ import { boundedScene } from '@myelin/fixtures/agents/bounded-scene'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
+import { isTranslated } from '../../../../features/mesh/src/bounded/reachability.ts'
 import { awaitTarget, targetOf } from '../../src/control/control-targets.ts'
-import { isTranslated } from '../../src/mesh/bounded/reachability.ts'
 
 verifies('R282')
 

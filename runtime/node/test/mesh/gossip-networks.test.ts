@@ -8,7 +8,7 @@ import { VirtualHosts } from '@myelin/fixtures/networks/virtual-hosts'
 import { MeshKey } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { Gossip } from '@myelin/overlay'
-import { peerNetworkOf } from '../../src/mesh/peer-network.ts'
+import { peerNetworkOf } from '../../../../features/mesh/src/peer-network.ts'
 
 const meshKey = MeshKey.generate(systemRandom).toText()
 const nat = { punchHoles: false }

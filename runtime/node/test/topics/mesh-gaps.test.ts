@@ -7,7 +7,7 @@ import type { Gaps, TopicGap } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { GossipGaps } from '../../src/mesh/gossip-gaps.ts'
+import { GossipGaps } from '../../../../features/mesh/src/gossip-gaps.ts'
 import { inWorld, pair, type Seen, seen, type World } from './topic-world.ts'
 
 const inMesh = (program: (world: World) => Promise<void>) =>

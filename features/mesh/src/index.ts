@@ -1,0 +1,6 @@
+/** The mesh of an agent: its members, their messages and anycast. */
+
+export { AgentMesh } from './agent-mesh.ts'
+export type { AnycastOptions } from './anycast.ts'
+export { askForCertificate, serveCertificates } from './certificate-question.ts'
+export { type LocalPool, localPool } from './local-pool.ts'
