@@ -201,9 +201,9 @@ function wireNumbers(source: string): { readonly code: string; readonly number: 
 function printTables(): Record<'settings' | 'compliance' | 'duties' | 'dutyTests', string> {
   const script = `
     import { complianceTables } from './packages/compliance/src/compliance-page.ts'
-    import { settingRows } from './runtime/node/src/configuration/config-reference.ts'
+    import { settingRows } from './runtime/agent/src/configuration/config-reference.ts'
     import { settingsTableOf } from './scripts/docs/settings-table.ts'
-    import { builtInFeatures } from './runtime/node/src/features/index.ts'
+    import { builtInFeatures } from './runtime/agent/src/features/index.ts'
     import { findUses } from './apps/cli/test/duties/find-uses.ts'
     import { dutyTables, dutyTestTables } from './apps/cli/test/duties/page.ts'
     const uses = await findUses()

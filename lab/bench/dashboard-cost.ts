@@ -11,8 +11,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Assistant } from '@myelin/assistants'
 import { silentLogger } from '@myelin/base'
+import { connectControl } from '@myelin/daemon/control'
 import { loadConfiguration, startDaemon } from '@myelin/node'
-import { connectControl } from '@myelin/node/control'
 import type { Contest } from './harness.ts'
 
 export interface DashboardCost {

@@ -3,8 +3,8 @@
 import type { Check, Fields, Form } from '@myelin/base/check'
 import type { MethodDeclaration, MethodDeclarations } from '@myelin/feature/methods'
 import { doorMethods } from '../../packages/door/src/protocol/door-methods.ts'
-import { sharedMethods } from '../../runtime/node/src/control/own-methods.ts'
-import { builtInFeatures } from '../../runtime/node/src/features/feature-list.ts'
+import { builtInFeatures } from '../../runtime/agent/src/features/feature-list.ts'
+import { sharedMethods } from '../../runtime/daemon/src/control/own-methods.ts'
 import { pascal } from './writing.ts'
 
 export type Type =

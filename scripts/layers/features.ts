@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path'
 
-const list = 'runtime/node/src/features.ts'
+const list = 'runtime/agent/src/features.ts'
 const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 
 /**

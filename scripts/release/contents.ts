@@ -10,7 +10,7 @@ export const threads: Readonly<Record<string, string>> = {
   'model-thread': 'features/learning/src/own-model/model-thread.ts',
   'score-thread': 'features/scores/src/proving/score-thread.ts',
   'token-thread': 'packages/keystore/src/pkcs11/token-thread.ts',
-  'verify-thread': 'runtime/node/src/backup/verify-thread.ts',
+  'verify-thread': 'runtime/agent/src/backup/verify-thread.ts',
   worker: 'runtime/node/src/workers/worker.ts',
 }
 

@@ -12,7 +12,7 @@ const list =
 
 function faultsOf(path: string, source: string) {
   const sources = new Map([
-    ['runtime/node/src/features.ts', list],
+    ['runtime/agent/src/features.ts', list],
     [path, source],
   ])
   return [...featureFaults(sources, entries)].join('\n')
@@ -35,7 +35,7 @@ test('a feature reaches another by its entry points alone', () => {
 test('the agent and the command name a feature only in the list and in lists of exports', () => {
   assert.equal(faultsOf('runtime/node/src/index.ts', "export type { A } from '@myelin/one'"), '')
   for (const path of [
-    'runtime/node/src/agent/start.ts',
+    'runtime/agent/src/parts/start.ts',
     'runtime/node/src/index.ts',
     'apps/cli/src/doctor.ts',
   ])
@@ -44,7 +44,7 @@ test('the agent and the command name a feature only in the list and in lists of 
 
 test('a feature that the list lacks is a fault', () => {
   assert.match(
-    faultsOf('runtime/node/src/features.ts', list.split('\n')[0] ?? ''),
+    faultsOf('runtime/agent/src/features.ts', list.split('\n')[0] ?? ''),
     /lacks the feature two/,
   )
 })

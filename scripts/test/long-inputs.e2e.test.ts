@@ -6,7 +6,7 @@ import { join, sep } from 'node:path'
 import { test } from 'node:test'
 import { plantedBugs } from '../../lab/planted-bugs/list.ts'
 import { patchFolder } from '../../lab/planted-bugs/patches.ts'
-import * as features from '../../runtime/node/src/features.ts'
+import * as features from '../../runtime/agent/src/features.ts'
 import { featureNames } from '../long/feature-names.ts'
 import { isDocumentation } from '../long/references.ts'
 import { stages } from '../long/stages.ts'
@@ -95,7 +95,7 @@ test('a change to vaults concerns their row of the link matrix, and no queue', (
 })
 
 test('each command and setting of a feature gives its use away', () => {
-  const source = readFileSync('runtime/node/src/features.ts', 'utf8')
+  const source = readFileSync('runtime/agent/src/features.ts', 'utf8')
   for (const [name, feature] of Object.entries(features)) {
     const folder = new RegExp(`{ ${name} } from '@myelin/(\\w+)`).exec(source)?.[1]
     const names = featureNames.get(`features/${folder}`) ?? assert.fail(name)

@@ -1,8 +1,8 @@
 // The list of commands: those of the features, and these, which belong to none. Modules are loaded only when
 // their command runs or help is shown, so import heavy packages inside `run`.
 
+import { builtInFeatures, refuseIfOffInFipsMode } from '@myelin/agent/features'
 import { type Command, StopRequest } from '@myelin/command'
-import { builtInFeatures, refuseIfOffInFipsMode } from '@myelin/node/features'
 import type { CliHost } from './host.ts'
 
 export interface CommandEntry {

@@ -1,10 +1,10 @@
 // What this program does for the commands of features. A command that needs more than `CommandHost` declares that
 // in its own package, and gets it here.
 
+import type { BuiltInFeature, PartsOf } from '@myelin/agent/features'
 import { ownVersion } from '@myelin/base'
 import type { AgentCalls, AgentChoice, CommandHost, MethodTypes } from '@myelin/command'
-import { controlSocket, userFolder } from '@myelin/node/control/place'
-import type { BuiltInFeature, PartsOf } from '@myelin/node/features'
+import { controlSocket, userFolder } from '@myelin/daemon/control/place'
 import type { AgentSettings } from './agent/agent-home.ts'
 
 export type CliHost = CommandHost & PartsOf<BuiltInFeature, 'commandHost'>
@@ -39,7 +39,7 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     httpRules: async (home) =>
       (await import('./configuration/command-http.ts')).commandHttpRules({ home, environment }),
     agentHttpRules: async (agent) =>
-      (await import('@myelin/node/dial-check')).httpRules(Reflect.get(agent, 'configuration')),
+      (await import('@myelin/agent/dial-check')).httpRules(Reflect.get(agent, 'configuration')),
     userFolder,
     controlSocket,
     homeOf: async (options) => (await settingsOf(options)).home,
@@ -49,11 +49,15 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),
     connectAgent: async (home) => {
       const { refusingOutdated } = await import('./agent/outdated-daemon.ts')
-      const control = await (await import('@myelin/node/control')).connectControl(home)
+      const control = await (await import('@myelin/daemon/control')).connectControl(home)
       return refusingOutdated(control, home) as never
     },
     callAgent: async (home, method, params) =>
-      (await import('@myelin/node/control/call')).callAgent(home, method as never, params as never),
+      (await import('@myelin/daemon/control/call')).callAgent(
+        home,
+        method as never,
+        params as never,
+      ),
     stopAgent: async (home) =>
       (await import('./running/stop-agent.ts')).stopAgent(home, new AbortController().signal),
     version: async () => ownVersion(),

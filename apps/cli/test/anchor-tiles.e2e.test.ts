@@ -12,7 +12,7 @@ import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent } from '@myelin/node'
 import { agentLogKey, anchorCheckpoint, checkAnchors, openLog } from '@myelin/node/audit'
 import { eventually } from '@myelin/testkit'
-import { restingAnchors } from '../../../runtime/node/src/health/anchor-lines.ts'
+import { restingAnchors } from '../../../runtime/agent/src/health/anchor-lines.ts'
 import { serve } from './anchor-services.ts'
 
 const hash = (...parts: Buffer[]) => createHash('sha256').update(Buffer.concat(parts)).digest()

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { builtInFeatures } from '@myelin/agent/features'
 import type { AnyFeature } from '@myelin/feature'
 import { type Use, withoutDuties } from '@myelin/fixtures/duties/use'
 import { findTransfers } from '@myelin/fixtures/transfers/transfer'
-import { builtInFeatures } from '@myelin/node/features'
 import { findUses } from './duties/find-uses.ts'
 import { gapsOf, transferGaps } from './duties/gaps.ts'
 

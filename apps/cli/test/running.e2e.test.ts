@@ -7,8 +7,8 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
-import { callAgent } from '@myelin/node/control/call'
 import { dialDoor } from '../../../packages/door/src/serving/door-relay.ts'
 
 const listen = ['--listen', '/ip4/127.0.0.1/tcp/0']

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import {
   expectedOf,
   noRequirement,
@@ -12,7 +13,6 @@ import {
   tryStart,
 } from '@myelin/fixtures/rights/start-matrix'
 import { starts } from '@myelin/fixtures/rights/starts'
-import { callAgent } from '@myelin/node/control/call'
 import { serveDashboard } from '../src/agent/dashboard-agent.ts'
 
 for (const [at, start] of starts.entries())

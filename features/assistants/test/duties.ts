@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { joinRemotely, remoteOwner } from '@myelin/assistants/client'
+import { connectControl } from '@myelin/daemon/control'
 import { advised, damage, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { createAgentForTask } from '@myelin/node'
-import { connectControl } from '@myelin/node/control'
 import { freePort } from '@myelin/testkit'
 
 async function seat(at: Machine, name: string) {

@@ -11,7 +11,7 @@ import { issuingAuthority } from '@myelin/fixtures/certificates/issuing-authorit
 import type { AgentId } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
-import { localControl } from '../../../runtime/node/src/control/control-server.ts'
+import { localControl } from '../../../runtime/daemon/src/control/control-server.ts'
 import { credentials } from '../src/feature/index.ts'
 import { Wallet } from '../src/feature/wallet.ts'
 

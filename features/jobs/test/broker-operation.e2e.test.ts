@@ -9,7 +9,7 @@ import { aborted, reaches, served } from '@myelin/fixtures/jobs/job-scene'
 import { faultyLink } from '@myelin/fixtures/networks/faulty-link'
 import { natsServer } from '@myelin/fixtures/servers/servers'
 import { eventually } from '@myelin/testkit'
-import { runnerOf } from '../../../runtime/node/src/features/agent-features.ts'
+import { runnerOf } from '../../../runtime/agent/src/features/agent-features.ts'
 import { monitoredJobsMax } from '../src/brokers/limits.ts'
 
 const servers = { Redis: await sharedServer(redis), NATS: await sharedServer(nats) }

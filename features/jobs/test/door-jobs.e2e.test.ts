@@ -7,7 +7,7 @@ import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
 import { type DoorFrame, op, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../runtime/node/src/door/door-offers.ts'
+import { doorOffers } from '../../../runtime/daemon/src/door/door-offers.ts'
 
 const methods = [...(await doorOffers()).keys()].filter((name) => name.startsWith('job-'))
 

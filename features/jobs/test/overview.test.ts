@@ -6,7 +6,7 @@ import { systemClock as clock } from '@myelin/base/system'
 import { reaches, scene } from '@myelin/fixtures/jobs/job-scene'
 import { localControl } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { runnerOf } from '../../../runtime/node/src/features/agent-features.ts'
+import { runnerOf } from '../../../runtime/agent/src/features/agent-features.ts'
 import { detailsOf } from '../src/handler-errors.ts'
 
 test('the dashboard and the metrics show queues, workers and dead jobs, also after an end', async (t) => {

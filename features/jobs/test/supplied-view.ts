@@ -2,7 +2,7 @@
 
 import type { Loose } from '@myelin/fixtures/shares/line-client'
 import type { NodeAgent } from '@myelin/node'
-import { runnerOf } from '../../../runtime/node/src/features/agent-features.ts'
+import { runnerOf } from '../../../runtime/agent/src/features/agent-features.ts'
 
 export async function viewOf(agent: NodeAgent) {
   const supplied: Loose = (await runnerOf(agent).supplied()).find(({ name }) => name === 'jobs')

@@ -3,7 +3,7 @@
 
 import { createInterface } from 'node:readline'
 import { base64urlEncode } from '@myelin/base'
-import { type Control, connectControl } from '@myelin/node/control'
+import { type Control, connectControl } from '@myelin/daemon/control'
 import { connectionsFor, keyCount, type Puts, valueBytes } from './puts.ts'
 
 const bytes = crypto.getRandomValues(new Uint8Array(valueBytes))

@@ -3,10 +3,10 @@
 
 import { join } from 'node:path'
 import { setImmediate, setTimeout } from 'node:timers/promises'
+import { MailDatabase } from '@myelin/agent/mailbox'
 import { systemRandom } from '@myelin/base/system'
 import { mailIdBytes } from '@myelin/mail'
 import { createAgent } from '@myelin/node'
-import { MailDatabase } from '@myelin/node/mailbox'
 import { ipcAddress } from '@myelin/transport'
 import type { Arena } from '../harness.ts'
 import { temporaryFolder, temporaryPath } from '../peers/temporary.ts'

@@ -1,7 +1,7 @@
 // The other end, a process of its own: `far.ts KIND [CERTIFICATE as JSON]`. It listens, reports where, and then
 // does what the parent orders over the IPC channel. It ends with its parent.
 
-import { keepHeapRoomy } from '../../../runtime/node/src/daemon/heap-room.ts'
+import { keepHeapRoomy } from '../../../runtime/daemon/src/service/heap-room.ts'
 import { type FarReport, type FarTask, isUrgent } from './far-process.ts'
 import { heapCensus } from './heap-census.ts'
 import { certificateFrom, openKind } from './kinds.ts'

@@ -3,10 +3,10 @@
 
 import { createHash } from 'node:crypto'
 import { join, resolve } from 'node:path'
+import { MailDatabase } from '@myelin/agent/mailbox'
 import { systemRandom } from '@myelin/base/system'
 import type { AgentId } from '@myelin/identity'
 import { mailPriorities } from '@myelin/mail'
-import { MailDatabase } from '@myelin/node/mailbox'
 import type { CrashSubject } from './subject.ts'
 
 /** What the worker promised of a mail, by its place: `in 7` or `out high 3`. */

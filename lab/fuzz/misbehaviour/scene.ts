@@ -14,7 +14,7 @@ import {
 } from '@myelin/node'
 import { eventually, SeededRandom } from '@myelin/testkit'
 import type { LastingSession } from '../../../packages/session/src/lasting-session.ts'
-import { configurationOf } from '../../../runtime/node/src/agent/agent-options.ts'
+import { configurationOf } from '../../../runtime/agent/src/parts/agent-options.ts'
 import { datagramFence, streamFence } from './fence.ts'
 import { findingLogger } from './finding-logger.ts'
 import { Signatures } from './signatures.ts'

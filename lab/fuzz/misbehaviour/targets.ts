@@ -9,7 +9,7 @@ import { Fabric } from '@myelin/fabric'
 import { internalTypes, MessageTypes } from '@myelin/wire'
 import { answers, streams } from '../../../features/a2a/src/operations.ts'
 import { op } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../runtime/node/src/door/door-offers.ts'
+import { doorOffers } from '../../../runtime/daemon/src/door/door-offers.ts'
 import { around } from './around.ts'
 
 const calls = [...(await doorOffers()).keys()]

@@ -6,9 +6,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { callAgent } from '@myelin/daemon/control/call'
 import { type ModelStub, modelStub, type ToolCall } from '@myelin/fixtures/assistants/model-stub'
 import type { Machine } from '@myelin/fixtures/networks/namespaces'
-import { callAgent } from '@myelin/node/control/call'
 
 /** What a model does in one turn. Each call gets what the model has heard in answer. */
 export type Turn<Result> = Generator<ToolCall, Result, string>

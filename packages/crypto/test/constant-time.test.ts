@@ -132,10 +132,10 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'integrations/libp2p/src/agent-key.ts': 'public keys',
   'integrations/libp2p/src/hybrid-noise.ts': 'peer ids',
   'integrations/libp2p/src/peer-key.ts': 'public keys',
-  'runtime/node/src/backup/later-certificates.ts': 'certificates',
-  'runtime/node/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
+  'runtime/agent/src/backup/later-certificates.ts': 'certificates',
+  'runtime/agent/src/backup/later-pins.ts': 'hashes of public keys, and the marks of hidden peers',
   'packages/door/src/serving/piece-keys.ts': 'the constant mark of a piece',
-  'runtime/node/src/health/certificate-health.ts': 'certificates',
+  'runtime/agent/src/health/certificate-health.ts': 'certificates',
   'packages/admission/src/hybrid-pins.ts': 'the hash of a public key',
   'features/assistants/src/feature/connect/user-file.ts': 'a file of settings and its own decoding',
   'features/assistants/src/feature/team/team-exchange.ts': 'the own note, which the team gets',
@@ -175,7 +175,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/onion/src/hop-choice.ts': 'salted hashes of public keys, with each other',
   'features/threshold/src/signed-form.ts': 'two encodings of what is to be signed',
   'features/shares/src/feature/view/share-users.ts': 'names of machines, for their order',
-  'runtime/node/src/daemon/machines/machine-list.ts': 'names of machines, for their order',
+  'runtime/daemon/src/service/machines/machine-list.ts': 'names of machines, for their order',
   'packages/wire/src/cbor/cbor.ts': 'the keys of a map',
 }
 

@@ -1,10 +1,9 @@
 // The entry to the attached client, which only a program that attaches loads.
 
+import type { BuiltInFeature, PartsOf } from '@myelin/agent'
+import { builtInFeatures, traceMembers } from '@myelin/agent'
 import { programTracer } from '@myelin/base/tracing'
 import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attach'
-import { builtInFeatures } from './features/feature-list.ts'
-import type { BuiltInFeature, PartsOf } from './features/feature-types.ts'
-import { traceMembers } from './traces/traced-members.ts'
 
 type AtDoor = PartsOf<BuiltInFeature, 'atDoor'>
 type Common = PartsOf<BuiltInFeature, 'common'>

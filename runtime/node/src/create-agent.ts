@@ -1,5 +1,32 @@
 // The composition root of one agent: wires identity, session, guard, transport and fabric by a configuration.
 
+import type { CreateAgentOptions, NodeAgent, SettingsOf, Start } from '@myelin/agent'
+import {
+  agentDatagrams,
+  agentTransports,
+  avoidingHoles,
+  type Belongings,
+  ConfiguredAgent,
+  type Creation,
+  checkCamouflage,
+  checkFipsMode,
+  configurationOf,
+  containFaults,
+  environmentOf,
+  featureList,
+  Introductions,
+  openAgentLibp2p,
+  openBelongings,
+  prepareHoles,
+  schemesOf,
+  settingEffectsOf,
+  startAgent,
+  startOf,
+  traceMembers,
+  transportsOf,
+  watchRemovals,
+  withProtections,
+} from '@myelin/agent'
 import { isAuditInUse } from '@myelin/audit'
 import { proxyOfUnknownCaller, silentLogger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
@@ -12,32 +39,6 @@ import { migrateHome } from '@myelin/home'
 import type { AgentId } from '@myelin/identity'
 import type { Candidate, SessionEnvironment } from '@myelin/session'
 import { pollingVeto, transports } from '@myelin/transport'
-import { environmentOf, schemesOf } from './agent/agent-environment.ts'
-import { prepareHoles } from './agent/agent-nat.ts'
-import { configurationOf, startOf } from './agent/agent-options.ts'
-import { agentDatagrams, agentTransports } from './agent/agent-transports.ts'
-import {
-  type Belongings,
-  type Creation,
-  openBelongings,
-  settingEffectsOf,
-} from './agent/belongings.ts'
-import { checkCamouflage } from './agent/camouflage.ts'
-import { ConfiguredAgent } from './agent/configured-agent.ts'
-import { containFaults } from './agent/contained-faults.ts'
-import type { CreateAgentOptions } from './agent/create-options.ts'
-import { checkFipsMode } from './agent/fips-start.ts'
-import type { NodeAgent } from './agent/node-agent.ts'
-import { withProtections } from './agent/protections.ts'
-import { startAgent } from './agent/start-agent.ts'
-import { avoidingHoles } from './agent/tunnel-route.ts'
-import { Introductions } from './discovery/introductions.ts'
-import { featureList } from './features/feature-list.ts'
-import type { SettingsOf } from './features/feature-types.ts'
-import { openAgentLibp2p, transportsOf } from './libp2p/agent-libp2p.ts'
-import { watchRemovals } from './mailbox/removed-mail.ts'
-import type { Start } from './requirements/start-options.ts'
-import { traceMembers } from './traces/traced-members.ts'
 
 type SettingsFor<Features extends readonly AnyFeature[]> = PartialValueOf<
   Group<Extract<SettingsOf<Features[number]>, GroupMembers>>
@@ -170,7 +171,7 @@ async function compose(
   }
   // The door closes after the fabric, so that attached programs can answer during the drain.
   const hosting = options.control
-    ? opened.use(new (await import('./hosting/own-control.ts')).OwnControl({ clock, logger }))
+    ? opened.use(new (await import('@myelin/daemon/own-control')).OwnControl({ clock, logger }))
     : undefined
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())

@@ -16,8 +16,8 @@ import type {
   AskedCall,
   PermittedMethod,
 } from '../../../packages/door/src/serving/permitted-method.ts'
-import { checkParams } from '../../../runtime/node/src/control/control-lines.ts'
-import { ownMethods } from '../../../runtime/node/src/control/own-methods.ts'
+import { checkParams } from '../../../runtime/daemon/src/control/control-lines.ts'
+import { ownMethods } from '../../../runtime/daemon/src/control/own-methods.ts'
 import type { AppAgent } from './app-agent.ts'
 
 /** As for a request. */

@@ -1,11 +1,11 @@
 // Calls an agent through its daemon if one is running, and otherwise opens its home for this one call.
 
+import { builtInFeatures } from '@myelin/agent/features'
 import { MyelinError, silentLogger } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
 import { usageError } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
 import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
-import { builtInFeatures } from '@myelin/node/features'
 import { requireEarlierFiles } from '../configuration/configuration.ts'
 import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
 import { unlessEndless } from './idle-wait.ts'

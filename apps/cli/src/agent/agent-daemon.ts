@@ -1,11 +1,11 @@
 // Runs the daemon for `up` and `listen`: its log, its first line and its orderly end.
 
 import { realpathSync, statSync } from 'node:fs'
+import { builtInFeatures } from '@myelin/agent/features'
 import { describeError } from '@myelin/base'
 import type { OptionSpecs } from '@myelin/command'
 import { alignColumns, type Output, printable } from '@myelin/command'
 import type { Configuration, DaemonOptions, LogStream, NodeAgent } from '@myelin/node'
-import { builtInFeatures } from '@myelin/node/features'
 import { lastWordsMs } from '../services.ts'
 import type { AgentSettings } from './agent-home.ts'
 import { notePresence, openingLines } from './agent-presence.ts'

@@ -101,7 +101,7 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
   const loaded = await loadEffectiveConfiguration({ ...request, flags, home })
   const { value, files } = loaded
   const { userAgents } = await import('@myelin/node')
-  const { recordPath, settingAt } = await import('@myelin/node/requirements')
+  const { recordPath, settingAt } = await import('@myelin/agent/requirements')
   const { name, path } = ofMachine ?? userAgents().find((one) => one.path === resolve(home)) ?? {}
   const isNamed = name === undefined || isGiven(loaded, 'name')
   const isOfMachine = path !== undefined

@@ -4,8 +4,8 @@
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { assert, silentLogger } from '@myelin/base'
+import { callAgent } from '@myelin/daemon/control/call'
 import { loadConfiguration, startDaemon } from '@myelin/node'
-import { callAgent } from '@myelin/node/control/call'
 
 export async function serveDashboard(
   home: string,

@@ -1,8 +1,8 @@
 // The configuration of an agent in the user's mesh.
 
+import { builtInFeatures } from '@myelin/agent/features'
+import { userFolder } from '@myelin/daemon/control/place'
 import type { Configuration } from '@myelin/node'
-import { userFolder } from '@myelin/node/control/place'
-import { builtInFeatures } from '@myelin/node/features'
 import {
   type ConfigurationRequest,
   type EffectiveConfiguration,

@@ -49,7 +49,7 @@ export function readMeshStart(home: string): MeshStart | undefined {
 }
 
 export async function meshStartOf(loaded: EffectiveConfiguration): Promise<MeshStart> {
-  const { settingAt } = await import('@myelin/node/requirements')
+  const { settingAt } = await import('@myelin/agent/requirements')
   const given = Object.keys(notedSettings).filter((path) => isGiven(loaded, path))
   return Object.fromEntries(
     given.map((path) => {
@@ -67,7 +67,7 @@ export function lastingOptions(home: string): MeshStart {
 
 /** Undefined notes a start without `--mesh`. */
 export async function noteMeshStart(home: string, settings: MeshStart | undefined): Promise<void> {
-  const { isOwnHome } = await import('@myelin/node/requirements')
+  const { isOwnHome } = await import('@myelin/agent/requirements')
   const { writeFileAtomic } = await import('@myelin/base/system')
   const path = join(home, fileName)
   if (!isOwnHome(home)) return

@@ -4,9 +4,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
+import { userFolder } from '@myelin/daemon/control/place'
 import { NodeError } from '@myelin/feature'
 import type { RestoredFolder } from '@myelin/node'
-import { userFolder } from '@myelin/node/control/place'
 
 /** Throws `NODE_BACKUP`. The usual advice, to name another folder, would mislead here. */
 export function refuseUsedHost(folder: string): void {

@@ -1,5 +1,13 @@
 // The agent that a command starts for one task, such as a training, with the settings of its home.
 
+import {
+  HomeRequirements,
+  homeOfFile,
+  isRequirement,
+  realPathOf,
+  settingAt,
+  statedIn,
+} from '@myelin/agent/requirements'
 import { shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
 import {
@@ -11,14 +19,6 @@ import {
   type NodeAgent,
   settingRows,
 } from '@myelin/node'
-import {
-  HomeRequirements,
-  homeOfFile,
-  isRequirement,
-  realPathOf,
-  settingAt,
-  statedIn,
-} from '@myelin/node/requirements'
 import {
   type ConfigurationRequest,
   filesToRead,

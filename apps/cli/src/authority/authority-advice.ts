@@ -75,7 +75,7 @@ export async function replicaAdvice({ parts }: CertificateAuthority): Promise<st
 export async function memberAdvice(folder: string): Promise<{ canSign: boolean; texts: string[] }> {
   const place = await readPlace(folder)
   if (place === undefined) return { canSign: true, texts: [] }
-  const { callAgent } = await import('@myelin/node/control/call')
+  const { callAgent } = await import('@myelin/daemon/control/call')
   const status = await callAgent(place.home, 'threshold-status', {}).catch(() => undefined)
   if (status?.authority?.id !== place.authority)
     return {

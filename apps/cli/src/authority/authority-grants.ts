@@ -7,7 +7,7 @@ import type { AgentRequest } from '../agent/agent-home.ts'
 
 export const readClusterGrants: ClusterGrantsReader = async ({ name, home }, agent, signal) => {
   if (home === undefined) throw usageError('a program has chosen these grants; name them anew')
-  const { connectControl } = await import('@myelin/node/control')
+  const { connectControl } = await import('@myelin/daemon/control')
   await using control = await connectControl(home)
   return await control.call('cluster-grants', { name, agent }, { signal })
 }

@@ -6,7 +6,7 @@ import { mkdir, readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { MemberLink, SharedSettings } from '@myelin/authority/members'
 import { type AgentChoice, CliError, numberOption, printable, usageError } from '@myelin/command'
-import type { Control } from '@myelin/node/control'
+import type { Control } from '@myelin/daemon/control'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
 const fileName = 'members.json'
@@ -78,7 +78,7 @@ export async function foundAuthority(folder: string, founding: Founding): Promis
     throw usageError('threshold_of_one: each member would hold the whole key; use at least 2')
   if (options.url !== undefined) checkUrl(options.url)
   const home = resolve((await loadAgentSettings({ options, environment })).home)
-  const { connectControl } = await import('@myelin/node/control')
+  const { connectControl } = await import('@myelin/daemon/control')
   await using control = await connectControl(home)
   const members = await membersNamed(control, options.members)
   const range = { min: 2, max: members.length }
@@ -125,7 +125,7 @@ export function linkTo({ authority, home }: Place, { output, signal }: Waiter): 
     signal,
     // Each call connects anew, so that a server outlives a restart of the agent.
     call: async (method, params) => {
-      const { callAgent } = await import('@myelin/node/control/call')
+      const { callAgent } = await import('@myelin/daemon/control/call')
       return await callAgent(home, method, params as never)
     },
     waitsForMembers: (reason) =>

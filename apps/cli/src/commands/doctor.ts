@@ -2,9 +2,9 @@
 
 import { statfs } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
+import { builtInFeatures } from '@myelin/agent/features'
 import { MyelinError, shellWord } from '@myelin/base'
 import { agentOptions, copiedText, type DefineCommand, defineCommand } from '@myelin/command'
-import { builtInFeatures } from '@myelin/node/features'
 import {
   type AgentRequest,
   type AgentSettings,

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { builtInFeatures } from '@myelin/agent/features'
 import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
-import { builtInFeatures } from '@myelin/node/features'
 import { openAgentControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 

@@ -132,7 +132,7 @@ export const init = defineCommand({
         const made = await openHome({ path: home, passphrase, random: systemRandom, place, http })
         await made.close()
         await keepOutOfGit(home)
-        const { HomeRequirements } = await import('@myelin/node/requirements')
+        const { HomeRequirements } = await import('@myelin/agent/requirements')
         await (await HomeRequirements.read(home)).adopt({ name: config })
         return made
       } catch (error) {

@@ -1,7 +1,7 @@
 // myelin repair: saves all that is readable from the damaged databases of a home.
 
+import type { RepairedFile } from '@myelin/agent/stores'
 import { agentOptions, defineCommand, printable } from '@myelin/command'
-import type { RepairedFile } from '@myelin/node/stores'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 
 /** A line has a path, or all that the owner has to do. */
@@ -21,7 +21,7 @@ export const repair = defineCommand({
   examples: ['myelin repair', 'myelin repair --yes'],
   run: async ({ options, environment, output }) => {
     const { filesInUse } = await import('@myelin/node')
-    const { repairHome } = await import('@myelin/node/stores')
+    const { repairHome } = await import('@myelin/agent/stores')
     const { configuration, home } = await loadAgentSettings({
       options,
       environment,

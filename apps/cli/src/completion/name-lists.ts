@@ -1,6 +1,6 @@
 // The names that a script of a shell asks the agent for, by the word after `myelin completion`.
 
-import { builtInFeatures } from '@myelin/node/features'
+import { builtInFeatures } from '@myelin/agent/features'
 import type { AgentControl } from '../agent/agent-control.ts'
 
 interface NameList {

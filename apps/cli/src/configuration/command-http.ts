@@ -19,7 +19,7 @@ export interface HttpRulesRequest extends Pick<ConfigurationRequest, 'environmen
  */
 export async function commandHttpRules(given: HttpRulesRequest): Promise<HttpRules> {
   const { options = { config: [], set: [] }, environment } = given
-  const { httpRules } = await import('@myelin/node/dial-check')
+  const { httpRules } = await import('@myelin/agent/dial-check')
   const request = { options, environment, flags: { home: given.home } }
   const home = given.home ?? (await configuredHome(request)) ?? defaultHome()
   return httpRules((await loadEffectiveConfiguration({ ...request, home })).value)

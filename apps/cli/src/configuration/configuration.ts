@@ -1,6 +1,7 @@
 // Loads the configuration for commands: files, environment and `--set`.
 
 import { existsSync } from 'node:fs'
+import type { HomeSources } from '@myelin/agent/requirements'
 import { redactValue } from '@myelin/base'
 import { CliError, usageError } from '@myelin/command'
 import type {
@@ -10,7 +11,6 @@ import type {
   LoadedConfiguration,
   Origin,
 } from '@myelin/node'
-import type { HomeSources } from '@myelin/node/requirements'
 import { findForeignFiles } from './foreign-files.ts'
 
 /** The file that is read if none is named and it exists. */
@@ -51,7 +51,7 @@ export async function loadEffectiveConfiguration(
   request: ConfigurationRequest,
 ): Promise<EffectiveConfiguration> {
   const { loadConfiguration } = await import('@myelin/node')
-  const { homeSources } = await import('@myelin/node/requirements')
+  const { homeSources } = await import('@myelin/agent/requirements')
   const { options, environment } = request
   const { files, faults } = await readFiles(
     filesToRead(options.config, environment, request.ignoresFolder),
@@ -84,7 +84,7 @@ export function requireEarlierFiles(missing: HomeSources['missing'] = []): void 
 /** The setting `home`. The others may be valid only together with those of that home. */
 export async function configuredHome(request: ConfigurationRequest): Promise<string | undefined> {
   const { isAgentHome } = await import('@myelin/node')
-  const { mergeConfiguration } = await import('@myelin/node/requirements')
+  const { mergeConfiguration } = await import('@myelin/agent/requirements')
   const { options, environment, ignoresFolder } = request
   const read = await readFiles(filesToRead(options.config, environment, ignoresFolder))
   const flags = { ...request.flags, ...parseSettings(options.set) }
@@ -101,7 +101,7 @@ export async function readListSetting(
   const { loadConfiguration } = await import('@myelin/node')
   const loaded = loadConfiguration({ flags: { [path]: written } })
   if (!loaded.ok) throw await configurationError(loaded.faults, 'the command line')
-  const { settingAt } = await import('@myelin/node/requirements')
+  const { settingAt } = await import('@myelin/agent/requirements')
   return settingAt(loaded.value, path) as readonly string[]
 }
 

@@ -28,7 +28,7 @@ export async function findForeignFiles(loaded: {
   readonly origins: ReadonlyMap<string, Origin>
 }): Promise<readonly ConfigurationFault[]> {
   const { foreignWriterOf } = await import('@myelin/transport')
-  const { isOwnHome, recordPath } = await import('@myelin/node/requirements')
+  const { isOwnHome, recordPath } = await import('@myelin/agent/requirements')
   const faults = Object.entries(fileSettings).map(async ([path, fileOf]) => {
     // Root also works on the home of a service, whose user owns the files that the home remembers.
     const isRemembered = loaded.origins.get(path)?.name === recordPath(loaded.value.home ?? '')

@@ -50,7 +50,7 @@ export async function examineHome(settings: AgentSettings): Promise<HomeReport> 
 
 async function examineStores({ home, configuration }: AgentSettings): Promise<readonly Finding[]> {
   const { filesInUse } = await import('@myelin/node')
-  const { damagedFileLines } = await import('@myelin/node/stores')
+  const { damagedFileLines } = await import('@myelin/agent/stores')
   const { elsewhere } = await filesInUse(home, { configuration, files: [] })
   return await damagedFileLines(home, elsewhere).catch((error) => [
     {

@@ -2,11 +2,11 @@
 
 import { existsSync, globSync } from 'node:fs'
 import { join } from 'node:path'
+import { failedJoin, trialTransport } from '@myelin/agent/dial-check'
 import { fileStore } from '@myelin/base/system'
 import { usageError } from '@myelin/command'
 import { hiddenFolder, isolationFileName } from '@myelin/feature'
 import { decodeJoinToken } from '@myelin/identity'
-import { failedJoin, trialTransport } from '@myelin/node/dial-check'
 import { readAddress, type StreamTransport, splitPeer } from '@myelin/transport'
 import { chooseProxy } from '@myelin/transport/proxy'
 import type { AgentSettings } from '../agent/agent-home.ts'

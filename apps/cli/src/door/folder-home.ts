@@ -7,7 +7,7 @@ import { fileByDefault } from '../configuration/configuration.ts'
 /** The home that `myelin up` would use in that folder, or else `named` itself. */
 export async function homeInFolder(named: string): Promise<string> {
   const { isAgentHome } = await import('@myelin/node')
-  const { HomeRequirements, homeOfFile, readPlaced } = await import('@myelin/node/requirements')
+  const { HomeRequirements, homeOfFile, readPlaced } = await import('@myelin/agent/requirements')
   if (isAgentHome(named)) return named
   const folder = resolve(named)
   const file = await readPlaced({ kind: 'file', name: join(folder, fileByDefault), folder })

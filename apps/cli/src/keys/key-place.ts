@@ -62,7 +62,7 @@ export async function openKeys({ options, environment }: KeyPlaceRequest): Promi
   }
   const home = await configuredHome({ options, environment, flags })
   const { value } = await loadEffectiveConfiguration({ options, environment, flags, home })
-  const { httpRules } = await import('@myelin/node/dial-check')
+  const { httpRules } = await import('@myelin/agent/dial-check')
   return await openKeyProvider(value.keys, {
     http: httpRules(value),
     store: fileStore(value.home ?? homeByDefault),

@@ -25,7 +25,7 @@ export interface Stopped {
 
 /** Throws `CLI_RUNNING` if the agent is still there. */
 export async function stopAgent(home: string, signal: AbortSignal): Promise<Stopped> {
-  const { connectControl } = await import('@myelin/node/control')
+  const { connectControl } = await import('@myelin/daemon/control')
   await using control = await connectControl(home).catch((error: unknown) => {
     if (error instanceof MyelinError && error.code === 'NODE_DAEMON_ABSENT') return undefined
     throw error

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { Assistant } from '@myelin/assistants'
 import { joinRemotely } from '@myelin/assistants/client'
+import { connectControl } from '@myelin/daemon/control'
 import { type RunningMyelin, runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { createAgent, restoreFolder, saveFolder } from '@myelin/node'
-import { connectControl } from '@myelin/node/control'
 import { eventually } from '@myelin/testkit'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-a2a-'))

@@ -10,11 +10,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { hostHome } from '@myelin/assistants/client'
+import { callAgent } from '@myelin/daemon/control/call'
+import { userFolder } from '@myelin/daemon/control/place'
 import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
 import { type ModelStub, modelStub } from '@myelin/fixtures/assistants/model-stub'
 import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
-import { callAgent } from '@myelin/node/control/call'
-import { userFolder } from '@myelin/node/control/place'
 import { eventually } from '@myelin/testkit'
 
 interface Trial {

@@ -6,10 +6,10 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { Machine, skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
-import { callAgent } from '@myelin/node/control/call'
 import { eventually } from '@myelin/testkit'
 
 /** A user with an empty home. The agent in the background ends with the test. */

@@ -6,8 +6,8 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
-import { callAgent } from '@myelin/node/control/call'
 
 function user(t: TestContext) {
   const home = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'myelin-user-')))

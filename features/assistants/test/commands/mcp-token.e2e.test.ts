@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
-import { callAgent } from '@myelin/node/control/call'
 
 /** The HTTP status for the URL and header that the command has printed. */
 async function statusWith(printed: string): Promise<number> {

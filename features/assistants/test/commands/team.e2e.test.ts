@@ -6,9 +6,9 @@ import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { callAgent } from '@myelin/daemon/control/call'
 import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
-import { callAgent } from '@myelin/node/control/call'
 import { eventually } from '@myelin/testkit'
 
 const connect = ['connect', 'claude', '--yes', '--listen', '127.0.0.1:0']

@@ -7,8 +7,8 @@ import type { Fabric } from '@myelin/fabric'
 import { hiddenSwarm } from '@myelin/fixtures/agents/hidden-swarm'
 import { publicKeyOf } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
-import { targetOf } from '../../../../runtime/node/src/control/control-targets.ts'
-import type { AgentCore } from '../../../../runtime/node/src/core.ts'
+import type { AgentCore } from '../../../../runtime/agent/src/core.ts'
+import { targetOf } from '../../../../runtime/daemon/src/control/control-targets.ts'
 
 const slow = { tags: ['slow'] }
 const anyway = { type: 'json', ifUnheard: 'ignore' } as const

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { localControl, type NodeAgent } from '@myelin/node'
-import type { AgentCore } from '../../../../runtime/node/src/core.ts'
+import type { AgentCore } from '../../../../runtime/agent/src/core.ts'
 import { lastingSwarm } from './lasting-swarm.ts'
 
 const slow = { tags: ['slow'] }

@@ -5,7 +5,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapSpaceStatistics } from 'node:v8'
 import { eventually } from '@myelin/testkit'
-import { coreOf } from '../../../../runtime/node/src/core.ts'
+import { coreOf } from '../../../../runtime/agent/src/core.ts'
 import { wireBytes } from './own-network.ts'
 import { type MeshView, Swarm } from './swarm.ts'
 

@@ -8,7 +8,7 @@ import { ok } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { coreOf } from '../../../../runtime/node/src/core.ts'
+import { coreOf } from '../../../../runtime/agent/src/core.ts'
 import type { SessionCosts } from '../../../sim/mesh/session-costs.ts'
 import { wireBytes } from './own-network.ts'
 

@@ -5,10 +5,10 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { join } from 'node:path'
+import { type Control, connectControl } from '@myelin/daemon/control'
 import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import type { Machine } from '@myelin/fixtures/networks/namespaces'
-import { type Control, connectControl } from '@myelin/node/control'
 
 const startMsMax = 30_000
 

@@ -9,7 +9,7 @@ import {
   FrameReader,
   op,
 } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../../runtime/node/src/door/door-offers.ts'
+import { doorOffers } from '../../../../runtime/daemon/src/door/door-offers.ts'
 import { jsonText } from '../extremes.ts'
 import type { Scene } from '../scene.ts'
 import { type OpenSubject, some } from '../subject.ts'

@@ -1,7 +1,7 @@
 // Reads one agent as `myelin up` would find it: files, variables and options together, and its home.
 
+import { homeSources, recordPath } from '@myelin/agent/requirements'
 import { isAgentHome, mergeConfiguration } from '@myelin/node/inspection'
-import { homeSources, recordPath } from '@myelin/node/requirements'
 import { type LintDocument, NoVerdict, type PlacedText, type Subject } from '../model/subject.ts'
 import { addHome } from './agents.ts'
 import { readDocument } from './documents.ts'

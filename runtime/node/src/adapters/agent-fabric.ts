@@ -3,6 +3,8 @@
 // further members.
 
 import { randomUUID } from 'node:crypto'
+import type { AdapterOf, BuiltInFeature, NodeAgent } from '@myelin/agent'
+import { runnerOf } from '@myelin/agent'
 import { MyelinError } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { timeoutSignal } from '@myelin/base/system'
@@ -11,9 +13,6 @@ import type { AgentId } from '@myelin/identity'
 import { mailPriorities } from '@myelin/mail'
 import type { Priority } from '@myelin/session'
 import { checks, schemaType } from '@myelin/wire'
-import type { NodeAgent } from '../agent/node-agent.ts'
-import { runnerOf } from '../features/agent-features.ts'
-import type { AdapterOf, BuiltInFeature } from '../features/feature-types.ts'
 
 export interface FabricMessage {
   /** The type in the application's own words, such as `twin.message` or `tutor.message`. */

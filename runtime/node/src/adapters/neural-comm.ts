@@ -4,14 +4,12 @@
 import { randomUUID } from 'node:crypto'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { CreateAgentOptions, NodeAgent, PartialConfiguration } from '@myelin/agent'
 import { AsyncQueue } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import type { PeerTarget, Received } from '@myelin/fabric'
 import type { RequestOptions } from '@myelin/session'
 import { ipcAddress } from '@myelin/transport'
-import type { CreateAgentOptions } from '../agent/create-options.ts'
-import type { NodeAgent } from '../agent/node-agent.ts'
-import type { PartialConfiguration } from '../configuration/config-settings.ts'
 import { createAgent } from '../create-agent.ts'
 
 /** How others can connect. Only agents on this machine can, unless `listen` names another address. */

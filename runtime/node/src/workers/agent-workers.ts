@@ -9,6 +9,8 @@
 
 import { availableParallelism } from 'node:os'
 import { hybridPinsFolder, revokedAgentsForm } from '@myelin/admission'
+import type { CreateAgentOptions, NodeAgent } from '@myelin/agent'
+import { builtInFeatures, checkFipsMode, configurationOf, startOf } from '@myelin/agent'
 import { silentLogger, utf8Encode } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
@@ -28,11 +30,6 @@ import {
 import { encryptHome } from '@myelin/home/home-encryption'
 import type { DocumentForm } from '@myelin/identity'
 import { MailKeys, SharedDocument } from '@myelin/identity'
-import { configurationOf, startOf } from '../agent/agent-options.ts'
-import type { CreateAgentOptions } from '../agent/create-options.ts'
-import { checkFipsMode } from '../agent/fips-start.ts'
-import type { NodeAgent } from '../agent/node-agent.ts'
-import { builtInFeatures } from '../features/feature-list.ts'
 import { type AgentWorkers, WorkerGroup } from './worker-group.ts'
 import { withKeptPorts } from './worker-ports.ts'
 
@@ -97,7 +94,7 @@ export async function startAgentWorkers(options: AgentWorkersOptions): Promise<A
   )
   // Each worker checks the settings too, but by then the home has been changed.
   const checked = { ...configuration, passphrase, policy }
-  const { requireProtections } = await import('../health/void-settings/void-settings.ts')
+  const { requireProtections } = await import('@myelin/agent/void-settings')
   await requireProtections(configurationOf(checked).configuration, checked)
   checkWorkers(count, configuration.listen ?? [])
   checkAudit(configuration.audit?.mode)

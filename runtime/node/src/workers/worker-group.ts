@@ -3,6 +3,7 @@
 
 import type { Worker } from 'node:worker_threads'
 import { homeLookMs, removalReason } from '@myelin/admission'
+import { afterSendingMs } from '@myelin/agent'
 import type { Timer } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import { startThread, systemClock } from '@myelin/base/system'
@@ -11,7 +12,6 @@ import { NodeError } from '@myelin/feature'
 import type { Home } from '@myelin/home'
 import { certifiedPin, type PostQuantumPins } from '@myelin/home'
 import type { AgentId, SharedDocument, TrustStore } from '@myelin/identity'
-import { afterSendingMs } from '../agent/closing-progress.ts'
 import type {
   FromWorker,
   PinChange,

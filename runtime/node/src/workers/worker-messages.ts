@@ -1,11 +1,11 @@
 // The messages between an agent's main thread and its workers. Both belong to this package, so they
 // are not validated again.
 
+import type { PartialConfiguration } from '@myelin/agent'
 import type { PeerInfo, Traffic } from '@myelin/fabric'
 import type { Policy } from '@myelin/guard'
 import type { PostQuantumPin } from '@myelin/home'
 import type { AgentId, TrustEntry } from '@myelin/identity'
-import type { PartialConfiguration } from '../configuration/config-settings.ts'
 
 /** The data with which a worker starts. */
 export interface WorkerStart {

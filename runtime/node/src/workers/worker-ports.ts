@@ -1,9 +1,9 @@
 // Chooses the ports of an agent on several threads. Its workers cannot: they have no home, and a port
 // that they open for sharing does not tell them that it is taken.
 
+import { listenOnKeptPorts } from '@myelin/agent'
 import { type Store, silentLogger } from '@myelin/base'
 import { tcp } from '@myelin/transport'
-import { listenOnKeptPorts } from '../agent/kept-ports.ts'
 
 /** Returns the addresses with the kept ports in place of port 0. */
 export async function withKeptPorts(listen: readonly string[], store: Store): Promise<string[]> {

@@ -21,9 +21,9 @@ import { builtInTypes } from '@myelin/wire'
 import { queueOperations } from '../../../../features/jobs/src/keeper/queue-operations.ts'
 import { submitterCalls } from '../../../../features/jobs/src/rpc/calls.ts'
 import { ownTypes } from '../../../../packages/wire/src/message-types/feature-types.ts'
-import { ownMethods } from '../../src/control/own-methods.ts'
-import { typeNamesOf } from '../../src/features/name-conflicts.ts'
-import * as features from '../../src/features.ts'
+import { typeNamesOf } from '../../../agent/src/features/name-conflicts.ts'
+import * as features from '../../../agent/src/features.ts'
+import { ownMethods } from '../../../daemon/src/control/own-methods.ts'
 
 const types = [
   ...Object.keys(builtInTypes),

@@ -9,7 +9,7 @@ import { receiving, sending } from '@myelin/fixtures/rights/features'
 import { pagePath } from '@myelin/fixtures/rights/page'
 import { ways } from '@myelin/fixtures/rights/ways'
 import { libraryFolders, packagePath } from '../../../../scripts/layers/workspaces.ts'
-import * as features from '../../src/features.ts'
+import * as features from '../../../agent/src/features.ts'
 
 const root = resolve(import.meta.dirname, '../../../..')
 
@@ -43,7 +43,7 @@ const common = [
   'admission/src/past-rights.ts',
   'admission/src/peer-judge.ts',
   // It asks only which topics a peer may be told of.
-  'node/src/agent/services.ts',
+  'agent/src/parts/services.ts',
 ]
 
 /** It takes bundles, whose mail then comes by the way of all bundles. bitchat.e2e.test.ts tries who may bring them. */

@@ -15,7 +15,7 @@ import {
 } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { eventually, VirtualClock } from '@myelin/testkit'
-import { containFaults } from '../../src/agent/contained-faults.ts'
+import { containFaults } from '../../../agent/src/parts/contained-faults.ts'
 import { createAgent } from '../../src/index.ts'
 
 const brittle = { name: 'brittle', encode: (bytes: Uint8Array) => bytes, decode: ok<Uint8Array> }

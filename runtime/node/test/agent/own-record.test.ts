@@ -7,7 +7,7 @@ import { systemRandom } from '@myelin/base/system'
 import { X25519KeyPair } from '@myelin/crypto'
 import { decodePeerRecord, MemoryKey, ProvidedAgentKeys, type SigningKey } from '@myelin/identity'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import { OwnRecord } from '../../src/agent/own-record.ts'
+import { OwnRecord } from '../../../agent/src/parts/own-record.ts'
 
 /** A key that signs when it is told to, or fails. */
 class SlowKey implements SigningKey {

@@ -17,8 +17,8 @@ import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { createAgent, hasPassphrase, restoreFolder, saveFolder } from '@myelin/node'
-import { BackupKey } from '../../src/backup/backup-key.ts'
-import { copyCoded } from '../../src/backup/file-copy.ts'
+import { BackupKey } from '../../../agent/src/backup/backup-key.ts'
+import { copyCoded } from '../../../agent/src/backup/file-copy.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-backup-encrypted-'))
 after(() => rmSync(root, { recursive: true, force: true }))

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict'
 import { resolve } from 'node:path'
 import { test } from 'node:test'
 import { filesInUse, missingFiles } from '@myelin/node'
-import { fileKinds } from '../../src/backup/named-files.ts'
-import { mergeConfiguration } from '../../src/configuration/configuration.ts'
-import { declaredSettings } from '../../src/configuration/declared-settings.ts'
-import { isPathSetting } from '../../src/requirements/own-files.ts'
+import { fileKinds } from '../../../agent/src/backup/named-files.ts'
+import { mergeConfiguration } from '../../../agent/src/configuration/configuration.ts'
+import { declaredSettings } from '../../../agent/src/configuration/declared-settings.ts'
+import { isPathSetting } from '../../../agent/src/requirements/own-files.ts'
 
 const configured = (content: object) =>
   mergeConfiguration({ files: [{ name: 'test', content }] }).value

@@ -18,9 +18,9 @@ import {
   startDaemon,
 } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { configurationOf } from '../../src/agent/agent-options.ts'
-import { declaredSettings } from '../../src/configuration/declared-settings.ts'
-import { requiredSettings } from '../../src/requirements/requirement-list.ts'
+import { declaredSettings } from '../../../agent/src/configuration/declared-settings.ts'
+import { configurationOf } from '../../../agent/src/parts/agent-options.ts'
+import { requiredSettings } from '../../../agent/src/requirements/requirement-list.ts'
 import {
   accessRows,
   auditRows,

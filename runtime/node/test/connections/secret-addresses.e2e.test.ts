@@ -9,7 +9,7 @@ import { systemClock } from '@myelin/base/system'
 import { dialDoor } from '@myelin/fixtures/agents/door-client'
 import { calling } from '@myelin/fixtures/agents/door-world'
 import { createAgent, localControl, openDoor } from '@myelin/node'
-import { AgentHealth } from '../../src/agent/agent-health.ts'
+import { AgentHealth } from '../../../agent/src/parts/agent-health.ts'
 
 test('a ticket key reaches no limited program, no list of machines and no health line', {
   tags: ['slow'],

@@ -4,7 +4,7 @@ import { mib, silentLogger, sleep } from '@myelin/base'
 import type { PeerEvent, PeerInfo } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { VirtualClock } from '@myelin/testkit'
-import { TcpFallback } from '../../src/agent/tcp-fallback.ts'
+import { TcpFallback } from '../../../agent/src/parts/tcp-fallback.ts'
 
 const bob = 'bob' as AgentId
 const overQuic = '/ip4/192.0.2.1/udp/4001/quic-v1'

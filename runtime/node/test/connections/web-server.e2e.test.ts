@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { announcesWebServer, webCallers } from '@myelin/transport/web-callers'
-import { coreOf } from '../../src/core.ts'
+import { coreOf } from '../../../agent/src/core.ts'
 
 const trustedProxies = ['127.0.0.1']
 const deny = ['192.0.2.0/24']

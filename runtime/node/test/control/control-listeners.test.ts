@@ -6,7 +6,7 @@ import { base64urlEncode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Received } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
-import { ControlListeners } from '../../src/control/control-listeners.ts'
+import { ControlListeners } from '../../../daemon/src/control/control-listeners.ts'
 
 const payload = Uint8Array.of(1, 2)
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as fc from 'fast-check'
+import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
 import {
   parseControlResponse,
   parseControlRequest as parseWith,
-} from '../../src/control/control-lines.ts'
-import { loadMethods } from '../../src/control/method-table.ts'
-import { builtInFeatures } from '../../src/features/feature-list.ts'
+} from '../../../daemon/src/control/control-lines.ts'
+import { loadMethods } from '../../../daemon/src/control/method-table.ts'
 
 const methods = await loadMethods(builtInFeatures)
 const controlMethods = [...methods.keys()]

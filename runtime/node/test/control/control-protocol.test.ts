@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
 import {
   parseControlResponse,
   parseControlRequest as parseWith,
-} from '../../src/control/control-lines.ts'
-import { controlTokenBytesMax } from '../../src/control/limits.ts'
-import { loadMethods } from '../../src/control/method-table.ts'
-import { builtInFeatures } from '../../src/features/feature-list.ts'
+} from '../../../daemon/src/control/control-lines.ts'
+import { controlTokenBytesMax } from '../../../daemon/src/control/limits.ts'
+import { loadMethods } from '../../../daemon/src/control/method-table.ts'
 
 const methods = await loadMethods(builtInFeatures)
 const parseControlRequest = (line: Uint8Array) => parseWith(line, methods)

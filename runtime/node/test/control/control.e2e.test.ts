@@ -17,7 +17,7 @@ import {
   type NodeAgent,
   serveControl,
 } from '@myelin/node'
-import { controlLineBytesMax, controlRequestsMax } from '../../src/control/limits.ts'
+import { controlLineBytesMax, controlRequestsMax } from '../../../daemon/src/control/limits.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-control-'))
 after(() => rmSync(root, { recursive: true }))

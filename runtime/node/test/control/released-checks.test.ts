@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { checkParams } from '../../src/control/control-lines.ts'
-import { loadMethods } from '../../src/control/method-table.ts'
-import { doorOffers } from '../../src/door/door-offers.ts'
-import { builtInFeatures } from '../../src/features/feature-list.ts'
+import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
+import { checkParams } from '../../../daemon/src/control/control-lines.ts'
+import { loadMethods } from '../../../daemon/src/control/method-table.ts'
+import { doorOffers } from '../../../daemon/src/door/door-offers.ts'
 
 const texts = ['', 'a', 'a b', 'none', 'x'.repeat(65), 'x'.repeat(1025), '\0', '\ud800']
 const numbers = [0, 1, -1, 0.5, 1000, 70_000, 86_400_001, 2 ** 40, 2 ** 53]

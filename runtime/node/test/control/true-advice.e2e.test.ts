@@ -6,9 +6,9 @@ import { systemClock as clock } from '@myelin/base/system'
 import { openAgent } from '@myelin/fixtures/assistants/assistants-scene'
 import type { NodeAgent } from '@myelin/node'
 import { eventually, patientMs } from '@myelin/testkit'
-import type { CallParts } from '../../src/control/control-parts.ts'
-import { callControlMethod } from '../../src/control/method-table.ts'
-import { runnerOf } from '../../src/features/agent-features.ts'
+import { runnerOf } from '../../../agent/src/features/agent-features.ts'
+import type { CallParts } from '../../../daemon/src/control/control-parts.ts'
+import { callControlMethod } from '../../../daemon/src/control/method-table.ts'
 
 const slow = { tags: ['slow'] }
 const at = (agent: NodeAgent) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { TurnWriter } from '../../src/control/turn-writer.ts'
+import { TurnWriter } from '../../../daemon/src/control/turn-writer.ts'
 
 function recorded() {
   const calls: string[] = []

@@ -9,7 +9,7 @@ const mib = 1024 * 1024
 /** The limit after the last of three full collections, with so many megabytes of objects in the heap. */
 function limitBytes({ heapMib, isRoomy }: { heapMib: number; isRoomy: boolean }): number {
   const program = `
-    import { keepHeapRoomy } from '../../src/daemon/heap-room.ts'
+    import { keepHeapRoomy } from '../../../daemon/src/service/heap-room.ts'
     import { setImmediate as turn } from 'node:timers/promises'
     const kept = Array.from({ length: ${heapMib} }, () => new Array(${mib / 8}).fill({}))
     ${isRoomy ? 'using room = keepHeapRoomy()' : ''}
@@ -39,7 +39,7 @@ test('a small heap may grow by a quarter of a gigabyte, a large one as V8 thinks
 /** Lets 2 GiB of payloads pass through a process that keeps the last so many megabytes. */
 function passPayloads(keptMib: number): { fullCollections: number; peakMib: number } {
   const program = `
-    import { keepHeapRoomy } from '../../src/daemon/heap-room.ts'
+    import { keepHeapRoomy } from '../../../daemon/src/service/heap-room.ts'
     import { setImmediate as turn } from 'node:timers/promises'
     using room = keepHeapRoomy()
     gc()

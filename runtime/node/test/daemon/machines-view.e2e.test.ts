@@ -14,9 +14,9 @@ import { noNamespaces, outputOf } from '@myelin/fixtures/networks/moving-machine
 import { type AgentId, AgentKeys, MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, localControl, type NodeAgent } from '@myelin/node'
 import { eventually, freePort, VirtualClock } from '@myelin/testkit'
-import { knownMachines } from '../../src/control/known-machines.ts'
-import { coreOf } from '../../src/core.ts'
-import { TripProbes } from '../../src/daemon/machines/trip-probes.ts'
+import { coreOf } from '../../../agent/src/core.ts'
+import { knownMachines } from '../../../daemon/src/control/known-machines.ts'
+import { TripProbes } from '../../../daemon/src/service/machines/trip-probes.ts'
 
 const column = { state: 0, contact: 2, path: 3, expiry: 7, roles: 6, note: 8 }
 const trust = (agent: NodeAgent, peer: AgentId, name: string) =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, shareProgress } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { ProgressBoard } from '../../src/daemon/shared-progress.ts'
+import { ProgressBoard } from '../../../daemon/src/service/shared-progress.ts'
 
 test('an agent shows how far the long work of others is, until it is old news', async () => {
   await using laptop = await createAgent({ name: 'laptop', listen: ['/memory/progress'] })

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { socketPath } from '@myelin/transport/socket-path'
-import { takeUserHome } from '../../src/daemon/user-agents.ts'
+import { takeUserHome } from '../../../daemon/src/service/user-agents.ts'
 
 function dataFolder(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'myelin-user-'))

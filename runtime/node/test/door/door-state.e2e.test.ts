@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { op, packedFlag } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../src/door/door-offers.ts'
+import { doorOffers } from '../../../daemon/src/door/door-offers.ts'
 
 const methods = [...(await doorOffers())].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
 

@@ -7,8 +7,8 @@ import { Crossing } from '@myelin/bridges'
 import { attempt, listening, openDoorWorld } from '@myelin/fixtures/agents/door-world'
 import { registerBytes } from '@myelin/node'
 import { op } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { ControlListeners } from '../../src/control/control-listeners.ts'
-import { payloadOf } from '../../src/control/control-send.ts'
+import { ControlListeners } from '../../../daemon/src/control/control-listeners.ts'
+import { payloadOf } from '../../../daemon/src/control/control-send.ts'
 
 const types = ['assistant-letter', 'assistant-roster', 'cluster-frame', 'vault-parcel', 'tunnel']
 const payload = Buffer.from('x')

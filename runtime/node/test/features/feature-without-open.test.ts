@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { AnyFeature } from '@myelin/feature'
-import { featureList } from '../../src/features/feature-list.ts'
+import { featureList } from '../../../agent/src/features/feature-list.ts'
 
 const commands = { hello: () => Promise.reject(new Error('not loaded in this test')) }
 

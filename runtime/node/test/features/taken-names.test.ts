@@ -5,10 +5,10 @@ import { test } from 'node:test'
 import { type AnyFeature, flag, group } from '@myelin/feature'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { jsonType } from '@myelin/wire'
-import { codeOptions } from '../../src/configuration/declared-settings.ts'
-import { loadMethods } from '../../src/control/method-table.ts'
-import { builtInFeatures } from '../../src/features/feature-list.ts'
-import { typeNamesOf } from '../../src/features/name-conflicts.ts'
+import { codeOptions } from '../../../agent/src/configuration/declared-settings.ts'
+import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
+import { typeNamesOf } from '../../../agent/src/features/name-conflicts.ts'
+import { loadMethods } from '../../../daemon/src/control/method-table.ts'
 
 const plain = { writers: 'several', save: 'copy', restore: 'goes on' } as const
 const open = () => ({ isMine: true })

@@ -14,7 +14,7 @@ import {
 } from '@myelin/node'
 import { Releases } from '@myelin/session'
 import { eventually } from '@myelin/testkit'
-import { coreOf } from '../../src/core.ts'
+import { coreOf } from '../../../agent/src/core.ts'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 

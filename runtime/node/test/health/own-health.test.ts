@@ -11,7 +11,7 @@ import { systemClock } from '@myelin/base/system'
 import type { Certificate } from '@myelin/identity/x509'
 import { createAgent, localControl, type NodeAgent, restingHealth } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { certificateLines, reachMend } from '../../src/health/health-lines.ts'
+import { certificateLines, reachMend } from '../../../agent/src/health/health-lines.ts'
 
 function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'myelin-health-'))

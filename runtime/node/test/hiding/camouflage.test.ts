@@ -8,8 +8,8 @@ import { test } from 'node:test'
 import { systemRandom } from '@myelin/base/system'
 import { MeshKey } from '@myelin/identity'
 import { type CreateAgentOptions, createAgent, inMesh } from '@myelin/node'
-import { configurationOf } from '../../src/agent/agent-options.ts'
-import { checkCamouflage, exposingSettings } from '../../src/agent/camouflage.ts'
+import { configurationOf } from '../../../agent/src/parts/agent-options.ts'
+import { checkCamouflage, exposingSettings } from '../../../agent/src/parts/camouflage.ts'
 import { createAgentForOneCall } from '../../src/create-agent.ts'
 
 const htx = { isRequired: true }

@@ -7,7 +7,7 @@ import { test } from 'node:test'
 import * as columns from '@myelin/fixtures/hiding/columns'
 import { mailPathNames } from '@myelin/mail'
 import { discoveryNames } from '@myelin/overlay'
-import * as features from '../../src/features.ts'
+import * as features from '../../../agent/src/features.ts'
 
 const root = resolve(import.meta.dirname, '../../../..')
 const sorted = (names: Iterable<string>) => [...new Set(names)].sort()

@@ -11,7 +11,7 @@ import { processStart } from '@myelin/base/system'
 import { eventually } from '@myelin/testkit'
 import { CertificateRegister } from '../../../../packages/authority/src/register/certificate-register.ts'
 import { claimWork } from '../../../../packages/authority/src/register/work-claim.ts'
-import { makePartial } from '../../src/backup/new-folder.ts'
+import { makePartial } from '../../../agent/src/backup/new-folder.ts'
 
 const onLinux = { skip: process.platform !== 'linux' && 'needs /proc' }
 

@@ -7,7 +7,7 @@ import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { createAgent } from '@myelin/node'
 import { Simulation, verifies } from '@myelin/testkit'
 import { isTranslated } from '../../../../features/mesh/src/bounded/reachability.ts'
-import { awaitTarget, targetOf } from '../../src/control/control-targets.ts'
+import { awaitTarget, targetOf } from '../../../daemon/src/control/control-targets.ts'
 
 verifies('R282')
 

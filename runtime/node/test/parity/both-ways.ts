@@ -15,7 +15,7 @@ import {
   createAgent,
   type NodeAgent,
 } from '@myelin/node'
-import { builtInFeatures } from '../../src/features/feature-list.ts'
+import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
 
 export interface Scene {
   /** What the program uses. It is called `office`. */

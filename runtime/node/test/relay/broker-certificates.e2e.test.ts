@@ -17,7 +17,7 @@ import {
 import { natsServer, redisServer } from '@myelin/fixtures/servers/servers'
 import { confirmRestore, coreOf, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually, runTool, skipWithoutTool } from '@myelin/testkit'
-import { keepHolds } from '../../src/backup/restore-todo.ts'
+import { keepHolds } from '../../../agent/src/backup/restore-todo.ts'
 
 const subjects = [
   { name: 'NATS', program: 'nats-server', start: natsServer },

@@ -6,7 +6,7 @@ import { MailWorld } from '@myelin/fixtures/mail/mail-world'
 import { AgentKeys } from '@myelin/identity'
 import { MemoryMailStore } from '@myelin/mail'
 import { VirtualClock } from '@myelin/testkit'
-import { DeferredParcels } from '../../src/relay/deferred-parcels.ts'
+import { DeferredParcels } from '../../../agent/src/relay/deferred-parcels.ts'
 
 test('parcels that wait for a certificate are limited, and outlast a restart', async () => {
   const [store, clock] = [new MemoryMailStore(systemRandom), new VirtualClock()]

@@ -10,7 +10,7 @@ import { type Logger, utf8Decode, utf8Encode } from '@myelin/base'
 import { natsServer, redisServer } from '@myelin/fixtures/servers/servers'
 import { confirmRestore, createAgent } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
-import { keepHolds } from '../../src/backup/restore-todo.ts'
+import { keepHolds } from '../../../agent/src/backup/restore-todo.ts'
 
 const subjects = [
   { name: 'NATS', program: 'nats-server', start: natsServer },

@@ -16,6 +16,7 @@ import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Logger, silentLogger } from '@myelin/base'
 import { CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
+import { HomeRequirements, homeSources } from '../../../agent/src/requirements/index.ts'
 import {
   type CreateAgentOptions,
   createAgent,
@@ -23,7 +24,6 @@ import {
   createAgentForTask,
   loadConfiguration,
 } from '../../src/index.ts'
-import { HomeRequirements, homeSources } from '../../src/requirements/index.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-requirements-'))
 after(() => rmSync(root, { recursive: true, force: true }))

@@ -5,9 +5,9 @@ import { Shedding } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
 import { RecordBuffers } from '@myelin/session'
 import { VirtualClock, verifies } from '@myelin/testkit'
-import type { PressureEvent } from '../../src/resources/agent-resources.ts'
-import { MemoryKeeper } from '../../src/resources/memory-keeper.ts'
-import { pressureOf, usedPart } from '../../src/resources/pressure.ts'
+import type { PressureEvent } from '../../../agent/src/resources/agent-resources.ts'
+import { MemoryKeeper } from '../../../agent/src/resources/memory-keeper.ts'
+import { pressureOf, usedPart } from '../../../agent/src/resources/pressure.ts'
 
 const mb = 1_000_000
 const idleBytes = 100 * mb

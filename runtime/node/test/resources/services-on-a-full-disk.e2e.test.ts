@@ -8,12 +8,12 @@ import { test } from 'node:test'
 import { CertificateAuthority } from '@myelin/authority'
 import { type Logger, silentLogger } from '@myelin/base'
 import { fileStore, memoryStore, systemRandom } from '@myelin/base/system'
+import { callAgent } from '@myelin/daemon/control/call'
 import { noSmallDisk, smallDisk } from '@myelin/fixtures/agents/small-disk'
 import { rootSettings } from '@myelin/fixtures/certificates/test-authority'
 import { fileKeys } from '@myelin/identity'
 import { MemoryMailStore } from '@myelin/mail'
 import { coreOf, createAgent, createAgentForTask } from '@myelin/node'
-import { callAgent } from '@myelin/node/control/call'
 import { rotatingFile } from '../../../../packages/logs/src/log-file.ts'
 
 const skip = noSmallDisk

@@ -7,7 +7,7 @@ import { registerSdk } from '@myelin/fixtures/traces'
 import { MemoryMailStore } from '@myelin/mail'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { Simulation } from '@myelin/testkit'
-import { coreOf } from '../../src/core.ts'
+import { coreOf } from '../../../agent/src/core.ts'
 
 /** The example of W3C Trace Context §3.2.3. */
 const trace = '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'

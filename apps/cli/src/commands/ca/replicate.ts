@@ -31,7 +31,7 @@ export const caReplicate = defineCommand({
   examples: ['myelin ca replicate'],
   run: async ({ options, environment, output, signal }) => {
     const { replicateRegister } = await import('@myelin/authority/members')
-    const { connectControl } = await import('@myelin/node/control')
+    const { connectControl } = await import('@myelin/daemon/control')
     const folder = options.ca ?? authorityHomeByDefault
     const path = join(folder, 'register.sqlite')
     const known = await readPlace(folder)

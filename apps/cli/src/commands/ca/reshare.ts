@@ -41,7 +41,7 @@ export const caReshare = defineCommand({
       throw usageError('name all other members from now on, such as --members bob,dia')
     const { awaitApproval, MembersError } = await import('@myelin/authority/members')
     const { systemClock } = await import('@myelin/base/system')
-    const { connectControl } = await import('@myelin/node/control')
+    const { connectControl } = await import('@myelin/daemon/control')
     const folder = options.ca ?? authorityHomeByDefault
     const before = await readPlace(folder)
     const home = resolve((await loadAgentSettings({ options, environment })).home)

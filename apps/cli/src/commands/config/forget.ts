@@ -14,7 +14,7 @@ export const configForget = defineCommand({
   operands: { setting: { describes: 'A setting, or a whole group of them.', repeats: true } },
   examples: ['myelin config forget access.policyFile', 'myelin config forget certificates audit'],
   run: async ({ operands, options, environment, output }) => {
-    const { HomeRequirements } = await import('@myelin/node/requirements')
+    const { HomeRequirements } = await import('@myelin/agent/requirements')
     const request = { options: { ...options, set: [] }, environment, mustBeSure: true }
     const { home } = await findAgentHome(request)
     const forgotten = await (await HomeRequirements.read(home)).forget(operands.setting)

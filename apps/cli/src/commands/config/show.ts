@@ -32,7 +32,7 @@ export const configShow = defineCommand({
       return 0
     }
     const { describeSource, HomeRequirements, recordPath, settingAt } = await import(
-      '@myelin/node/requirements'
+      '@myelin/agent/requirements'
     )
     const home = await namedHome({ options, environment })
     const request = {

@@ -95,7 +95,7 @@ export const serviceInstall = defineCommand({
       throw new CliError('CLI_SERVICE', `${problem}; start this agent with "myelin up"`)
     }
     // The service does not get the variables of this call, so the home keeps what they require.
-    const { HomeRequirements, statedIn } = await import('@myelin/node/requirements')
+    const { HomeRequirements, statedIn } = await import('@myelin/agent/requirements')
     const requirements = await HomeRequirements.read(settings.home)
     await requirements.remember(statedIn(settings.home, settings.configuration))
     const earlier = await control.process()

@@ -68,7 +68,7 @@ export const serviceUninstall = defineCommand({
 
 /** The home may have been deleted, so no settings are read. */
 async function agentPid(home: string): Promise<number | undefined> {
-  const { connectControl } = await import('@myelin/node/control')
+  const { connectControl } = await import('@myelin/daemon/control')
   try {
     await using control = await connectControl(home)
     return (await control.call('status', {}, { signal: AbortSignal.timeout(answerMs) })).pid

@@ -4,7 +4,7 @@
  * ```ts
  * // Fragment: the package `myelin` does not export this entry.
  * import { joinRemotely } from '@myelin/assistants/client'
- * import { connectControl } from '@myelin/node/control'
+ * import { connectControl } from '@myelin/daemon/control'
  *
  * await using reviewer = await joinRemotely(await connectControl('.myelin'), {
  *   name: 'reviewer',

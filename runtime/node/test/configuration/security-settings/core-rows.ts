@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { connect } from 'node:tls'
 import { hasPassphrase, type NodeAgent } from '@myelin/node'
 import { settingAt } from '../../../../../packages/config/src/setting-paths.ts'
-import { coreOf } from '../../../src/core.ts'
+import { coreOf } from '../../../../agent/src/core.ts'
 import { loopback, type Row, type Rows, type Scene, succeeds } from './scene.ts'
 
 /** Observes what every new session of the agent is made with. */

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeAgent } from '@myelin/node'
-import { coreOf } from '../../../src/core.ts'
+import { coreOf } from '../../../../agent/src/core.ts'
 import { loopback, type Rows, type Scene, succeeds } from './scene.ts'
 
 export function networkRows({ files, port, capture, tlsPeer }: Scene): Rows {
