@@ -145,15 +145,13 @@ function* checkComments(): Generator<string> {
 function* checkErrors(): Generator<string> {
   const rows = readFileSync(errorsPage, 'utf8').match(/^\| `[A-Z0-9_]+` \|(?: (?:\d+|–) \|)?/gm)
   const unexplained = new Set<string>(rows)
-  for (const path of globSync(
-    '{packages,features,integrations,runtime,apps,lab}/*/src/errors.ts',
-  )) {
+  const nodeErrors = join('packages', 'base', 'src', 'node-error.ts')
+  const paths = globSync('{packages,features,integrations,runtime,apps,lab}/*/src/errors.ts')
+  for (const path of [...paths, nodeErrors]) {
     const source = readFileSync(path, 'utf8')
     // Codes that a package only passes on are checked where they are declared.
     if (/^(?:\/\/.*\n|\n)*export \{[^}]*\} from '@myelin\/\w+\/errors'\n$/.test(source)) continue
-    const declared = path.startsWith(join('packages', 'feature'))
-      ? agentErrorRows()
-      : errorRows(source)
+    const declared = path === nodeErrors ? agentErrorRows() : errorRows(source)
     if (declared.length === 0) yield `${path} declares no error codes that this check can find`
     for (const row of declared)
       if (!unexplained.delete(row)) yield `${errorsPage} lacks ${row} of ${path}`

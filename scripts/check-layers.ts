@@ -27,7 +27,7 @@ const purePackages = [
   'identity',
   'session',
   'guard',
-  'mesh',
+  'overlay',
   'htx',
   'onion',
   'dark',
@@ -37,7 +37,11 @@ const purePackages = [
   'dtn',
   'groups',
   'assistants',
+  'connections',
+  'mail',
   'fabric',
+  'datagrams',
+  'nat',
   'claims',
   'cluster',
   'vault',
@@ -124,8 +128,8 @@ function* checkReferences(): Generator<string> {
 function* checkPurity(): Generator<string> {
   for (const name of purePackages) {
     for (const path of globSync(packagePath(`${name}/src/**/*.ts`), { cwd: root })) {
-      // A feature's shell stands beside its pure core.
-      if (shellFiles.includes(path) || path.includes('/src/feature/')) continue
+      // A feature's shell stands beside its pure core, and so does the store of mail.
+      if (shellFiles.includes(path) || /\/src\/feature\/|\/mail\/src\/store\//.test(path)) continue
       // The samples in comments are programs of users, which may read files and clocks.
       const source = readFileSync(join(root, path), 'utf8').replace(/^ \* .*$/gm, '')
       for (const match of source.matchAll(shellModules))

@@ -16,7 +16,7 @@ export function* featureFaults(
   const isFeature = (name: string) => entries.get(name)?.includes('./feature') === true
   for (const [path, source] of sources) {
     const own = path.slice(0, path.indexOf('/src/') + '/src/'.length)
-    const isAgent = own === 'runtime/node/src/' || own === 'apps/cli/src/'
+    const isAgent = /^(?:runtime\/(?:agent|daemon|node)|apps\/cli)\//.test(own)
     // The index of node passes on some names of features, such as the types of an agent's members.
     const mayName =
       path === list || (posix.basename(path) === 'index.ts' && !/^import /m.test(source))

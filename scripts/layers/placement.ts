@@ -1,4 +1,4 @@
-// Which package belongs in packages/, features/ or integrations/, and which folder may depend on which. Pure.
+// Which package belongs in packages/, integrations/, features/ or runtime/, and which folder may depend on which. Pure.
 
 export interface LibraryPackage {
   readonly name: string
@@ -8,14 +8,10 @@ export interface LibraryPackage {
   readonly dependencies: readonly string[]
 }
 
-/** They put the others together, so they may depend on any folder. */
-const composing = ['node', 'browser', 'api']
-/** Optional parts that plug into no agent, and so declare no feature. */
-const featureLibraries = ['lint', 'privacy', 'tables']
-/** The authority checks evidence of hardware and issues anonymous credentials. */
-const integrationsOfCore: Readonly<Record<string, readonly string[]>> = {
-  authority: ['attestation', 'bbs'],
-}
+/** A package depends only on its own folder and on those before it. */
+const folderOrder = ['packages', 'integrations', 'features', 'runtime']
+/** Optional parts that declare no feature: the agent loads them at their first use, or they plug into none. */
+const featureLibraries = ['datagrams', 'mesh', 'nat', 'privacy', 'tables']
 
 export function* placementFaults(packages: readonly LibraryPackage[]): Generator<string> {
   const folders = new Map(packages.map(({ name, folder }) => [name, folder]))
@@ -25,12 +21,10 @@ export function* placementFaults(packages: readonly LibraryPackage[]): Generator
       yield `${path} has the entry point ./feature: move it to features/`
     if (!declaresFeature && folder === 'features' && !featureLibraries.includes(name))
       yield `${path} lacks the entry point ./feature`
-    if (folder === 'features' || composing.includes(name)) continue
-    const forbidden = folder === 'packages' ? ['features', 'integrations'] : ['features']
     for (const used of dependencies) {
       const other = folders.get(used) ?? ''
-      if (forbidden.includes(other) && !integrationsOfCore[name]?.includes(used))
-        yield `${path} must not depend on ${other}/${used}: declare an interface that node provides`
+      if (folderOrder.indexOf(other) > folderOrder.indexOf(folder))
+        yield `${path} must not depend on ${other}/${used}: declare an interface that runtime/ provides`
     }
   }
 }

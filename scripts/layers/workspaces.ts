@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 
 /** The folders that hold the packages of the library. */
-export const libraryFolders = ['packages', 'features', 'integrations'] as const
+export const libraryFolders = ['packages', 'features', 'integrations', 'runtime'] as const
 
 /** Completes a path that begins with a package's name: `vault/src` becomes `features/vault/src`. */
 export function packagePath(

@@ -285,7 +285,7 @@ export const toBuild: readonly (Server & {
     program: 'zkryptium-peer',
     for: 'BBS proofs of another implementation',
     command: ['cargo', 'install', '--debug', '--locked', '--root', tools, '--path', '.'],
-    folder: join(root, 'integrations', 'bbs', 'test', 'zkryptium'),
+    folder: join(root, 'packages', 'bbs', 'test', 'zkryptium'),
     environment: { CARGO_TARGET_DIR: join(tools, 'zkryptium-build'), CARGO_PROFILE_DEV_DEBUG: '0' },
   },
   {

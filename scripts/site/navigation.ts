@@ -104,6 +104,7 @@ function folderOf(path: string): string {
     examples: 'examples',
     features: 'packages',
     integrations: 'packages',
+    runtime: 'packages',
     packages: 'packages',
     sdks: 'SDKs',
   }

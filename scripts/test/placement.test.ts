@@ -6,6 +6,7 @@ const others: readonly LibraryPackage[] = [
   { name: 'base', folder: 'packages', declaresFeature: false, dependencies: [] },
   { name: 'engines', folder: 'integrations', declaresFeature: false, dependencies: ['base'] },
   { name: 'vault', folder: 'features', declaresFeature: true, dependencies: ['base', 'engines'] },
+  { name: 'agent', folder: 'runtime', declaresFeature: false, dependencies: ['vault'] },
 ]
 
 function faultsOf(path: string, dependencies: string[], declaresFeature = false): string {
@@ -20,8 +21,9 @@ test('a package lies in features/ exactly if it declares a feature', () => {
     assert.match(faultsOf(path, [], true), /move it to features/)
 })
 
-test('of the core, only the composing packages depend on features and integrations', () => {
+test('the core depends on neither features nor integrations, and nothing on the runtime', () => {
   assert.equal(faultsOf('runtime/node', ['vault', 'engines']), '')
+  assert.match(faultsOf('features/one', ['agent'], true), /must not depend on runtime.agent/)
   for (const path of ['packages/one', 'packages/authority'])
     for (const used of ['vault', 'engines']) assert.match(faultsOf(path, [used]), /must not depend/)
 })

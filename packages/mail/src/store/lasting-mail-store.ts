@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Clock, Logger, Random } from '@myelin/base'
-import { type BackoffOptions, backoffMs } from '@myelin/fabric'
+import { type BackoffOptions, backoffMs } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { faultKindOf, Reopener } from '@myelin/storage'
 import { mailEpochBytes } from '../mailbox/mail-codec.ts'
