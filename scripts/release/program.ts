@@ -12,7 +12,7 @@ import { fetchPackage, type Target } from './targets.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 /** All optional packages can be found from this workspace. */
-const workspace = join(root, 'runtime/node')
+const workspace = join(root, 'runtime/agent')
 const quic = '@chainsafe/libp2p-quic'
 
 /** Parts that only some agents need, and that weigh as much as all others together. */

@@ -23,7 +23,7 @@ export {
 export { hybridKeyPrefix, openHybridKey } from './hybrid-key.ts'
 export {
   KnownCertificates,
-  type knownCertificatesFolder,
+  knownCertificatesFolder,
   storedChain,
 } from './known-certificates.ts'
 export {

@@ -26,12 +26,12 @@ export {
 } from './discovery/ports.ts'
 export { Gossip } from './gossip/gossip.ts'
 export type { GossipFault } from './gossip/gossip-fault.ts'
-export {
-  type Content,
-  type Delivery,
-  type GossipOptions,
-  type GossipParts,
-  type Verdict,
+export type {
+  Content,
+  Delivery,
+  GossipOptions,
+  GossipParts,
+  Verdict,
 } from './gossip/ports.ts'
 export { Publisher, type PublisherParts } from './gossip/publisher.ts'
 export { everybody, everybodyTag, type TopicTag, tagOf, topicId } from './gossip/topic.ts'
@@ -40,12 +40,12 @@ export type { MemberState } from './member-state.ts'
 export { ClaimBook } from './membership/claims.ts'
 export { presenceTopicsMax } from './membership/limits.ts'
 export { Membership } from './membership/membership.ts'
-export {
-  type Member,
-  type MembershipEvent,
-  type MembershipEventKind,
-  type MembershipOptions,
-  type MembershipParts,
+export type {
+  Member,
+  MembershipEvent,
+  MembershipEventKind,
+  MembershipOptions,
+  MembershipParts,
 } from './membership/ports.ts'
 export type { Presence } from './membership/presence.ts'
 export { type MembershipView, openView, signView } from './membership/signed-view.ts'
@@ -53,7 +53,7 @@ export { nearestFirst } from './nearest.ts'
 export type { Position } from './position.ts'
 export { decodeOffer, encodeOffer, offerOf, type RelayOffer } from './relay-offer.ts'
 export { drawGraph, inOrder } from './topology/graph.ts'
-export { type Graph, type Site, type TopologyShape } from './topology/ports.ts'
+export type { Graph, Site, TopologyShape } from './topology/ports.ts'
 export { type PrefixRoute, prefixTable, routeByName } from './topology/prefix-table.ts'
 export { type Route, routesOf } from './topology/routes.ts'
 export { Turns } from './turns.ts'

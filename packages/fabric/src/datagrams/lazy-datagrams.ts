@@ -62,7 +62,10 @@ export class LazyDatagrams {
 
   /** Handles a control message of a session. */
   message(message: IncomingMessage, link: DatagramLink): void {
-    if (this.#endpoint !== undefined) return this.#endpoint.message(message, link)
+    if (this.#endpoint !== undefined) {
+      this.#endpoint.message(message, link)
+      return
+    }
     this.load().then(
       (endpoint) => endpoint.message(message, link),
       (error: unknown) => {

@@ -134,5 +134,3 @@ export const mailTracesMax = 4096
  */
 export const keeperPatienceMs = 5000
 export const keeperSlowMs = 60_000
-/** How often readers of a group or a retained topic get a message before it is a dead letter. */
-export const readAttemptsMax = 5

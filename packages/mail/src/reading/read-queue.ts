@@ -5,8 +5,8 @@ import type { Clock, Timer } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import type { Drain } from '@myelin/connections'
 import { FabricError } from '@myelin/connections'
-import { readAttemptsMax } from '../mailbox/limits.ts'
 import { type MessageEnds, type MessageOutcome, messageEnded, messageEnds } from './ends.ts'
+import { readAttemptsMax } from './limits.ts'
 import { checkedAttempts, Reader } from './reader.ts'
 
 /** Messages that a reader has not got. */

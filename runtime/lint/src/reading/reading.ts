@@ -1,6 +1,7 @@
 // What one run has read so far.
 
 import type { AnyFeature } from '@myelin/feature'
+import type { Configuration } from '@myelin/node'
 import type { DeclaredSettings } from '@myelin/node/inspection'
 import type { SkippedFile } from '../model/results.ts'
 import type { ReadingFault } from '../model/rule.ts'
@@ -9,7 +10,7 @@ import type { Unread } from './documents.ts'
 
 export interface Reading {
   readonly features: readonly AnyFeature[] | undefined
-  readonly declared: DeclaredSettings
+  readonly declared: DeclaredSettings<Configuration>
   readonly subjects: Subject[]
   readonly faults: ReadingFault[]
   readonly skipped: SkippedFile[]

@@ -41,7 +41,7 @@ export const receiptVerify = defineCommand({
   examples: ['myelin receipt verify gUk3…', 'myelin receipt verify - --level read < receipt'],
   run: async ({ operands, options, output }) => {
     const { readAgentId } = await import('@myelin/identity')
-    const { receiptLevels, verifyReceipt } = await import('@myelin/fabric')
+    const { receiptLevels, verifyReceipt } = await import('@myelin/mail')
     const text = await copiedText(operands.receipt, receiptTextBytesMax)
     const bytes = base64urlDecode(text.replace(/\s/g, ''))
     if (bytes === undefined) throw usageError('the receipt is not base64url; copy all of it')

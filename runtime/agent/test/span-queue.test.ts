@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { type LogFields, silentLogger } from '@myelin/base'
 import { VirtualClock } from '@myelin/testkit'
 import type { ReadableSpan } from '@opentelemetry/sdk-trace'
-import { gatherMs, SpanQueue, spansWaitingMax } from '../../../agent/src/traces/span-queue.ts'
+import { gatherMs, SpanQueue, spansWaitingMax } from '../src/traces/span-queue.ts'
 
 function scene() {
   const clock = new VirtualClock()
