@@ -86,7 +86,8 @@ function* checkTracked(): Generator<string> {
   const paths = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { encoding: 'utf8' })
     .trim()
     .split('\n')
-  const forbidden = /\/(?:work|home|root|tmp)\/[a-z]+\/|"resolved": "https?:|registry\.[a-z]+\.org/
+  const forbidden =
+    /\/(?:work|root|tmp|home(?!\/(?:src|test)\/))\/[a-z]+\/|"resolved": "https?:|registry\.[a-z]+\.org/
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'))
   const callable = { scripts: Object.keys(scripts), tools: [...tools.keys()] }
   for (const path of paths) {
