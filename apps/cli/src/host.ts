@@ -4,7 +4,7 @@
 import type { BuiltInFeature, PartsOf } from '@myelin/agent/features'
 import { ownVersion } from '@myelin/base'
 import type { AgentCalls, AgentChoice, CommandHost, MethodTypes } from '@myelin/command'
-import { controlSocket, userFolder } from '@myelin/daemon/control/place'
+import { controlSocket, userFolder } from '@myelin/daemon/control/socket-path'
 import type { AgentSettings } from './agent/agent-home.ts'
 
 export type CliHost = CommandHost & PartsOf<BuiltInFeature, 'commandHost'>

@@ -32,7 +32,7 @@ export interface DataFrame {
   readonly kind: 'data'
   /** Counts what was sent, including repetitions. */
   readonly order: number
-  /** The place in the stream. */
+  /** The position in the stream. */
   readonly segment: number
   readonly bytes: Uint8Array
 }

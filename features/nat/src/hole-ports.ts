@@ -5,7 +5,7 @@
 //   14 · id(8) · encrypted datagram (docs/reference/session-protocol.md §12)
 
 import { latin1Decode } from '@myelin/base'
-import { FabricError, type Family, placeOf, wildcards } from '@myelin/connections'
+import { FabricError, type Family, ipEndpointOf, wildcards } from '@myelin/connections'
 import { type DatagramSocket, type DatagramTransport, udpAddress } from '@myelin/transport'
 import { packetBytesMax } from './limits.ts'
 
@@ -24,7 +24,7 @@ export class HolePort {
   }
 
   get number(): number {
-    return placeOf(this.socket.localAddress)?.port ?? 0
+    return ipEndpointOf(this.socket.localAddress)?.port ?? 0
   }
 
   /** Passes on the packets with this id, until disposed. An id belongs to the first that asks. */
@@ -99,8 +99,8 @@ export class HolePorts implements AsyncDisposable {
   async #openMain(family: Family): Promise<HolePort> {
     const isQuic = (address: string) => Number(address.includes('/quic-v1'))
     const listening = this.#listening().toSorted((a, b) => isQuic(b) - isQuic(a))
-    const places = listening.flatMap((address) => placeOf(address) ?? [])
-    for (const number of new Set(places.filter((p) => p.family === family).map((p) => p.port))) {
+    const endpoints = listening.flatMap((address) => ipEndpointOf(address) ?? [])
+    for (const number of new Set(endpoints.filter((p) => p.family === family).map((p) => p.port))) {
       const port = await this.#open(udpAddress(wildcards[family], number)).catch(() => {})
       if (port !== undefined) return port
     }
@@ -126,7 +126,7 @@ export class HolePorts implements AsyncDisposable {
 
   #share(socket: DatagramSocket): DatagramSocket {
     const { localAddress, transport, datagramBytesMax } = socket
-    const { family = 4, host } = placeOf(localAddress) ?? {}
+    const { family = 4, host } = ipEndpointOf(localAddress) ?? {}
     const isUsable = host === wildcards[family] && datagramBytesMax >= packetBytesMax
     if (!isUsable || this.#main.has(family)) return socket
     const port = new HolePort(socket)

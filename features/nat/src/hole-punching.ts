@@ -4,7 +4,7 @@
 
 import { type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
 import type { PeerEvent } from '@myelin/connections'
-import { type Family, isIndirect, isProbed, placeOf, Refusal } from '@myelin/connections'
+import { type Family, ipEndpointOf, isIndirect, isProbed, Refusal } from '@myelin/connections'
 import { hkdfExtract, wipe } from '@myelin/crypto'
 import type { Fabric, Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -195,7 +195,7 @@ export class HolePunching implements AgentNat, Disposable {
 
   async #answer({ from: peer, payload: theirs }: Received<Offer>): Promise<Offer> {
     const { agent, transport, clock } = this.#parts
-    const family = placeOf(theirs.seen)?.family ?? 4
+    const family = ipEndpointOf(theirs.seen)?.family ?? 4
     this.#meter(peer)
     const session = this.#sessionWith(peer)
     // An onion route hides the addresses of this agent, and an offer would reveal them.

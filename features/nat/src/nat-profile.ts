@@ -2,7 +2,7 @@
 
 import type { Clock, Random } from '@myelin/base'
 import type { PeerInfo } from '@myelin/connections'
-import { type Family, isNearAddress, isPrivate, isProbed, placeOf } from '@myelin/connections'
+import { type Family, ipEndpointOf, isNearAddress, isPrivate, isProbed } from '@myelin/connections'
 import type { Fabric } from '@myelin/fabric'
 import { udpAddress } from '@myelin/transport'
 import { secretBytes } from './hole-cipher.ts'
@@ -126,8 +126,8 @@ export class NatProfile {
 /** Undefined unless the session leads straight to another machine, and needed no hole. */
 export function neighbourOf(peer: PeerInfo): Neighbour | undefined {
   const { agent, name, transport, remoteAddress } = peer
-  const place = placeOf(remoteAddress)
+  const endpoint = ipEndpointOf(remoteAddress)
   const isPlain = ['tcp', 'tls', 'websocket', 'quic', 'libp2p'].includes(transport)
-  if (place === undefined || !isPlain || isNearAddress(remoteAddress)) return undefined
-  return { ...place, agent, name: name || agent }
+  if (endpoint === undefined || !isPlain || isNearAddress(remoteAddress)) return undefined
+  return { ...endpoint, agent, name: name || agent }
 }

@@ -1,6 +1,6 @@
 // Names the kind of NAT in front of an agent, with the classes of RFC 3489 §5.
 
-import { placeOf } from '@myelin/connections'
+import { ipEndpointOf } from '@myelin/connections'
 import { reasonOf } from './reason.ts'
 import { isStrangerLetIn, type Survey, type SurveyParts, surveyPort } from './survey.ts'
 
@@ -32,7 +32,7 @@ export interface NatReport {
 export async function examineNat(parts: SurveyParts, hosts: readonly string[]): Promise<NatReport> {
   try {
     const survey = await surveyPort(parts, true)
-    const host = placeOf(survey.seen)?.host ?? ''
+    const host = ipEndpointOf(survey.seen)?.host ?? ''
     const sees = `${survey.observer.name} sees this agent at ${host}`
     if (hosts.includes(host)) return { type: 'none', host, reason: `${sees}, its own address` }
     const { detail, ...kind } = await kindOf(parts, survey)

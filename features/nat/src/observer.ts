@@ -3,7 +3,7 @@
 // enough to see whether a router changes the port with the destination (RFC 5780 §4.3).
 
 import type { Clock } from '@myelin/base'
-import { isProbed, type Place, Refusal } from '@myelin/connections'
+import { type IpEndpoint, isProbed, Refusal } from '@myelin/connections'
 import { udpAddress } from '@myelin/transport'
 import { HoleCipher, type Path } from './hole-cipher.ts'
 import type { HoleFrame } from './hole-frames.ts'
@@ -22,7 +22,7 @@ export class Observer implements Disposable {
   }
 
   /** Answers the request of a peer whose session comes from `caller`. */
-  async observe({ secret, knockPort }: Observe, { family, host }: Place): Promise<Observe> {
+  async observe({ secret, knockPort }: Observe, { family, host }: IpEndpoint): Promise<Observe> {
     if (secret === undefined) throw new Refusal('the request has no secret')
     if (this.#observations.size >= observationsMax) throw new Refusal('too many are observed')
     const open = new DisposableStack()

@@ -7,7 +7,7 @@
 //   stable        random          and random ports, while the peer opens many (birthday paradox)
 
 import { type Clock, type Random, sleep, type TokenBucket } from '@myelin/base'
-import { isProbed, type Place, placeOf } from '@myelin/connections'
+import { type IpEndpoint, ipEndpointOf, isProbed } from '@myelin/connections'
 import { udpAddress } from '@myelin/transport'
 import type { Hole } from './hole.ts'
 import type { Path } from './hole-cipher.ts'
@@ -68,7 +68,7 @@ export function failureOf(own: Offer, peer: Offer): string {
 
 /** The addresses that are probed in each round. Their order is the order of new mappings. */
 export function targetsOf(own: Offer, peer: Offer, isInitiator: boolean): string[] {
-  const { family, host, port } = placeOf(peer.seen) as Place
+  const { family, host, port } = ipEndpointOf(peer.seen) as IpEndpoint
   const { nextPort = port, mapped = [], local } = peer
   const step = nextPort - port
   const isPredicted = own.mapping !== 'random' && step !== 0 && Math.abs(step) <= limits.portStepMax
@@ -101,7 +101,7 @@ async function probeOffered(parts: PunchParts): Promise<void> {
 /** Makes the own router open many ports towards the peer. */
 async function openMany(parts: PunchParts, opened: Set<string | HolePort>): Promise<void> {
   const { hole, peer, ports, guesses, clock, signal } = parts
-  const { family } = placeOf(peer.seen) as Place
+  const { family } = ipEndpointOf(peer.seen) as IpEndpoint
   await sleep(clock, limits.guessAfterMs, signal)
   while (opened.size < limits.guessSockets && guesses.take(1, clock.monotonicMs())) {
     const port = await ports.spare(family)
@@ -114,7 +114,7 @@ async function openMany(parts: PunchParts, opened: Set<string | HolePort>): Prom
 
 async function guess(parts: PunchParts, tried: Set<string | HolePort>): Promise<void> {
   const { hole, peer, guesses, clock, random, signal } = parts
-  const { family, host } = placeOf(peer.seen) as Place
+  const { family, host } = ipEndpointOf(peer.seen) as IpEndpoint
   await sleep(clock, limits.guessAfterMs, signal)
   while (tried.size < limits.guessesMax) {
     await sleep(clock, limits.guessStepMs, signal)

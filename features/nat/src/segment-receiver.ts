@@ -46,8 +46,8 @@ export class SegmentReceiver {
   ack(): AckFrame {
     const bits = new Uint8Array(Math.ceil((this.#highest + 1 - this.#next) / 8))
     for (const segment of this.#early.keys()) {
-      const place = segment - this.#next
-      bits[place >> 3] = (bits[place >> 3] as number) | (1 << (place & 7))
+      const endpoint = segment - this.#next
+      bits[endpoint >> 3] = (bits[endpoint >> 3] as number) | (1 << (endpoint & 7))
     }
     return { kind: 'ack', order: this.#order, next: this.#next, limit: this.#limit, bits }
   }

@@ -231,7 +231,7 @@ export class SegmentSender implements Disposable {
   }
 
   #hasArrived({ number }: Segment): boolean {
-    const place = number - this.#ack.next
-    return place < 0 || (((this.#ack.bits[place >> 3] ?? 0) >> (place & 7)) & 1) === 1
+    const endpoint = number - this.#ack.next
+    return endpoint < 0 || (((this.#ack.bits[endpoint >> 3] ?? 0) >> (endpoint & 7)) & 1) === 1
   }
 }

@@ -2,7 +2,7 @@
 // how the router chooses ports, and whom it lets in (RFC 5780 §4.3 and §4.4).
 
 import { type Clock, type Random, sleep, withDeadline } from '@myelin/base'
-import { FabricError, isProbed, type Place, placeOf } from '@myelin/connections'
+import { FabricError, type IpEndpoint, ipEndpointOf, isProbed } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { udpAddress } from '@myelin/transport'
 import { HoleCipher, secretBytes } from './hole-cipher.ts'
@@ -12,7 +12,7 @@ import { lookMs, looksMax, observersAskedMax, portStepMax } from './limits.ts'
 import { reasonOf } from './reason.ts'
 
 /** A peer with a direct session, and the other end of that session. */
-export interface Neighbour extends Place {
+export interface Neighbour extends IpEndpoint {
   readonly agent: AgentId
   readonly name: string
 }
@@ -51,7 +51,8 @@ export async function surveyPort(parts: SurveyParts, isFilterTested = false): Pr
       using sitting = new Sitting(parts, observer)
       const [main = '', ...spares] = await sitting.begin()
       const [seen] = await sitting.look([main], isFilterTested)
-      if (seen === undefined) throw new Error(`UDP does not reach its port ${placeOf(main)?.port}`)
+      if (seen === undefined)
+        throw new Error(`UDP does not reach its port ${ipEndpointOf(main)?.port}`)
       if (isFilterTested) await sitting.awaitKnock()
       first ??= { observer, isOtherPortLetIn: sitting.hasKnock }
       all.push(seen, ...(await sitting.look(spares, false)))
@@ -72,7 +73,7 @@ export async function isStrangerLetIn(
   seen: string,
 ): Promise<boolean> {
   using sitting = new Sitting(parts, stranger)
-  await sitting.begin(placeOf(seen)?.port)
+  await sitting.begin(ipEndpointOf(seen)?.port)
   await sitting.awaitKnock()
   return sitting.hasKnock
 }
@@ -82,7 +83,9 @@ export function mappingOf(seen: readonly string[]): Pick<Survey, 'mapping' | 'ne
   if (new Set(seen).size === 1)
     return { mapping: seen.length > 1 ? 'stable' : undefined, nextPort: undefined }
   // The mapping for the observer's own port may be an old one.
-  const ports = seen.slice(seen.length > 2 ? 1 : 0).map((address) => placeOf(address)?.port ?? 0)
+  const ports = seen
+    .slice(seen.length > 2 ? 1 : 0)
+    .map((address) => ipEndpointOf(address)?.port ?? 0)
   const steps = ports.slice(1).map((port, index) => port - (ports[index] as number))
   const isSequence = steps.every(
     (step) => Math.abs(step) <= portStepMax && step * (steps[0] as number) > 0,

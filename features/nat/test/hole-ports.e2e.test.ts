@@ -6,7 +6,7 @@ import { noOpenssl, opensslQuic } from '@myelin/fixtures/transports/quic-engines
 import { HolePorts } from '@myelin/nat'
 import { type DatagramSocket, udp, udpAddress } from '@myelin/transport'
 import { type HolePort, holeByte } from '../../../features/nat/src/hole-ports.ts'
-import { placeOf } from '../../../packages/connections/src/places.ts'
+import { ipEndpointOf } from '../../../packages/connections/src/ip-endpoints.ts'
 
 const id = new Uint8Array(8).fill(1)
 
@@ -27,7 +27,7 @@ test('holes and datagrams on one port get their own packets', async () => {
   const firstBytes: unknown[] = []
   datagrams.attach({ message: ([first]) => void firstBytes.push(first), closed: () => {} })
   const port = await ports.main(4)
-  assert.equal(port.number, placeOf(datagrams.localAddress)?.port)
+  assert.equal(port.number, ipEndpointOf(datagrams.localAddress)?.port)
   assert.equal(await heardAt(port, Uint8Array.of(0x11, 0)), 42)
   assert.deepEqual(firstBytes, [0x11])
   await datagrams.close()
@@ -37,6 +37,6 @@ test('holes use the port of a listener for QUIC', { skip: noOpenssl }, async () 
   await using listener = await opensslQuic().listen('/ip4/0.0.0.0/udp/0/quic-v1', () => {})
   await using ports = new HolePorts(udp(), () => listener.addresses)
   const port = await ports.main(4)
-  assert.equal(port.number, placeOf(listener.addresses[0] ?? '')?.port)
+  assert.equal(port.number, ipEndpointOf(listener.addresses[0] ?? '')?.port)
   assert.equal(await heardAt(port), 42)
 })

@@ -7,7 +7,7 @@ import { type DatagramHandlers, type DatagramTransport, udpAddress } from '@myel
 import { Hole } from '../../../features/nat/src/hole.ts'
 import { HolePorts } from '../../../features/nat/src/hole-ports.ts'
 import { guessRate } from '../../../features/nat/src/limits.ts'
-import { placeOf } from '../../../packages/connections/src/places.ts'
+import { ipEndpointOf } from '../../../packages/connections/src/ip-endpoints.ts'
 import type { SimulatedNat } from './simulated-nat.ts'
 
 export interface Packet {
@@ -48,7 +48,7 @@ export class HoleWorld {
   }
 
   deliver({ bytes, from, to }: Packet): void {
-    const { host, port = 0 } = placeOf(to) ?? {}
+    const { host, port = 0 } = ipEndpointOf(to) ?? {}
     const machine = this.#machines.find((one) => one.host === host)
     const inner = machine?.nat === undefined ? port : machine.nat.inbound(port, from)
     if (inner !== undefined) machine?.sockets.get(inner)?.message(bytes.slice(), from)
@@ -109,7 +109,7 @@ export class Machine {
   #send(packet: Packet): boolean {
     const world = this.#world
     const { network, nowMs } = world.simulation
-    const to = placeOf(packet.to)?.host ?? ''
+    const to = ipEndpointOf(packet.to)?.host ?? ''
     world.sent.push(packet)
     if (packet.bytes.length > this.mtu) return true
     if (this.#freeAtMs > nowMs + queueMs) {

@@ -9,7 +9,7 @@ import { guessesMax, guessSockets, probeTimesMs } from '../../../features/nat/sr
 import { Observer } from '../../../features/nat/src/observer.ts'
 import { punch, targetsOf } from '../../../features/nat/src/punch.ts'
 import { mappingOf, surveyPort } from '../../../features/nat/src/survey.ts'
-import { placeOf } from '../../../packages/connections/src/places.ts'
+import { ipEndpointOf } from '../../../packages/connections/src/ip-endpoints.ts'
 import { HoleWorld, type Machine } from './hole-world.ts'
 
 verifies('R278', 'R279')
@@ -51,7 +51,7 @@ test('two sequential routers meet, although other flows have taken ports of both
   const flows = (own: Offer, peer: Offer, isInitiator: boolean, taken: number, step: number) =>
     targetsOf(own, peer, isInitiator).map((target, index) => [
       (own.nextPort as number) + step * (taken + index),
-      placeOf(target)?.port,
+      ipEndpointOf(target)?.port,
     ])
   for (let takenEast = 0; takenEast <= 10; takenEast += 1)
     for (let takenWest = 0; takenWest <= 10; takenWest += 1) {
@@ -99,15 +99,15 @@ test('an observer tells a port its address, and closes its further ports after a
   const world = new HoleWorld(1, { loss: 0.1 })
   const [asker, helper] = [world.machine('198.51.100.1'), world.machine('198.51.100.2')]
   const observer = new Observer(helper.ports, helper.system.clock)
-  const place = (machine: Machine) => ({ family: 4, host: machine.host, port: 4_001 }) as const
+  const endpoint = (machine: Machine) => ({ family: 4, host: machine.host, port: 4_001 }) as const
   const port = await asker.ports.main(4)
   const surveying = surveyPort({
     port,
     clock: asker.system.clock,
     random: asker.system.random,
-    neighbours: [{ ...place(helper), agent: 'helper' as never, name: 'helper' }],
+    neighbours: [{ ...endpoint(helper), agent: 'helper' as never, name: 'helper' }],
     signal: new AbortController().signal,
-    ask: (_agent, request) => observer.observe(request, place(asker)),
+    ask: (_agent, request) => observer.observe(request, endpoint(asker)),
   })
   const { seen, mapping } = await world.simulation.complete(surveying, 5_000, 'the survey')
   assert.deepEqual([seen, mapping], [at(port.number, asker.host), 'stable'])

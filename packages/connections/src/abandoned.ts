@@ -5,9 +5,9 @@
 import { type Clock, proxyOfUnknownCaller } from '@myelin/base'
 import type { Session } from '@myelin/session'
 import { isFixed, needsRoaming } from './fixed-connections.ts'
+import { ipEndpointOf } from './ip-endpoints.ts'
 import { abandonedMs, abandonedTrips, silentGraceMs } from './limits.ts'
 import type { Link } from './links.ts'
-import { placeOf } from './places.ts'
 
 /**
  * Ends older sessions with the peer of `next` that are silent. Only the process that had an earlier
@@ -50,5 +50,5 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
 
 function hostOf(session: Session): string | undefined {
   const address = proxyOfUnknownCaller(session.remoteAddress) ?? session.remoteAddress
-  return isFixed(session) ? placeOf(address)?.host : undefined
+  return isFixed(session) ? ipEndpointOf(address)?.host : undefined
 }

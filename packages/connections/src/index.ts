@@ -24,6 +24,14 @@ export {
 export { type CallOptions, firstAnswer } from './first-answer.ts'
 export type { HandshakeCounts } from './handshake-limiter.ts'
 export { Hiding } from './hiding.ts'
+export {
+  type Family,
+  type IpEndpoint,
+  ipEndpointOf,
+  isPrivate,
+  isProbed,
+  wildcards,
+} from './ip-endpoints.ts'
 export { Keeper, type KeepOptions } from './keeper.ts'
 export { handshakesPendingMax, pacedLookMs, poolIdleMs, sessionsMax } from './limits.ts'
 export { Link } from './links.ts'
@@ -32,7 +40,6 @@ export { isNearAddress } from './near-address.ts'
 export { infoOf } from './peer-events.ts'
 export type { PeerEvent, PeerInfo, Traffic } from './peer-info.ts'
 export { anyPeer, type PeerRoom, peerToDrop } from './peer-room.ts'
-export { type Family, isPrivate, isProbed, type Place, placeOf, wildcards } from './places.ts'
 export type { PoolOptions, PoolStats } from './pool.ts'
 export { Reception, type SideSessions } from './reception.ts'
 export { isCallable, onlyCamouflagedEntry, onlyMixesEntry } from './record-entries.ts'

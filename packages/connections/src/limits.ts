@@ -49,7 +49,7 @@ export const poolIdleMs = 300_000
 /** The same while memory is short. */
 export const poolShortIdleMs = 5_000
 export const poolLifetimeMs = 3_600_000
-/** Attempts that wait for a place in the pool, and how long they wait. */
+/** Attempts that wait for a slot in the pool, and how long they wait. */
 export const poolWaitersMax = 1000
 export const poolWaitMs = 10_000
 /** How often sessions are checked. */

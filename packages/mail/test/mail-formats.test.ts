@@ -41,12 +41,12 @@ function writeFormat1(path: string): void {
       bytes INTEGER NOT NULL, PRIMARY KEY (lane, sequence)
     ) STRICT, WITHOUT ROWID;
     CREATE TABLE inbox (
-      cursor INTEGER PRIMARY KEY AUTOINCREMENT, shelf INTEGER NOT NULL, peer INTEGER NOT NULL,
+      cursor INTEGER PRIMARY KEY AUTOINCREMENT, queue INTEGER NOT NULL, peer INTEGER NOT NULL,
       mail BLOB NOT NULL, checksum INTEGER NOT NULL
     ) STRICT;
     CREATE TABLE unread (
-      shelf INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
-      PRIMARY KEY (shelf, cursor)
+      queue INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
+      PRIMARY KEY (queue, cursor)
     ) STRICT, WITHOUT ROWID;
     CREATE TABLE dead (
       number INTEGER PRIMARY KEY AUTOINCREMENT, side TEXT NOT NULL, peer INTEGER NOT NULL,

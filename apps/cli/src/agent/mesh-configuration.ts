@@ -1,7 +1,7 @@
 // The configuration of an agent in the user's mesh.
 
 import { builtInFeatures } from '@myelin/agent/features'
-import { userFolder } from '@myelin/daemon/control/place'
+import { userFolder } from '@myelin/daemon/control/socket-path'
 import type { Configuration } from '@myelin/node'
 import {
   type ConfigurationRequest,

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
-import { userFolder } from '@myelin/daemon/control/place'
+import { userFolder } from '@myelin/daemon/control/socket-path'
 import { NodeError } from '@myelin/feature'
 import type { RestoredFolder } from '@myelin/node'
 

@@ -26,7 +26,7 @@ import {
   mailPriorities,
 } from './ports.ts'
 import type { ReceiptReason } from './receipts.ts'
-import { type Given, Shelf, unreadAt } from './shelf.ts'
+import { type Given, TypeQueue, unreadAt } from './type-queue.ts'
 
 export interface MailDispatcherOptions {
   /** Mails of one type whose handlers run at the same time. */
@@ -81,7 +81,7 @@ type Ending = Parameters<GivenMail['end']>
 export class MailDispatcher {
   readonly #parts: MailDispatcherParts
   readonly #options: Required<MailDispatcherOptions>
-  readonly #shelves = new Map<string, Shelf>()
+  readonly #queues = new Map<string, TypeQueue>()
   /** The number of attempts of mails that have failed before. */
   readonly #attempts = new Map<number, number>()
   readonly #expiry: InboxExpiry
@@ -108,7 +108,7 @@ export class MailDispatcher {
       ...parts.options,
     }
     this.#expiry = new InboxExpiry({ ...parts, expire: (mail) => this.#expire(mail) })
-    for (const type of parts.store.unreadTypes()) this.#shelf(type)
+    for (const type of parts.store.unreadTypes()) this.#queue(type)
     for (const [key, count] of parts.store.notes('tries/'))
       this.#attempts.set(Number(key.slice('tries/'.length)), Number(count))
   }
@@ -117,14 +117,14 @@ export class MailDispatcher {
   follow(before: MailDispatcher): void {
     before.#successor = this
     this.#failed = before.#failed
-    for (const { type, given } of before.#shelves.values())
-      for (const [cursor, one] of given) this.#shelf(type).given.set(cursor, one)
+    for (const { type, given } of before.#queues.values())
+      for (const [cursor, one] of given) this.#queue(type).given.set(cursor, one)
     this.#watchTime()
   }
 
   /** Called when a mail has entered the inbox. */
   arrived({ type, expiresMs }: Mail): void {
-    this.#shelf(type)
+    this.#queue(type)
     this.#expiry.watch(expiresMs)
   }
 
@@ -168,14 +168,14 @@ export class MailDispatcher {
     const { handles, isDraining, handle, handlerSenders } = this.#parts
     const priorities = this.#rest === undefined ? mailPriorities : urgentPriorities
     for (let priority = 0; priority < priorities.length; priority += 1) {
-      for (const shelf of this.#shelves.values()) {
-        const room = this.#handlersMax(priority) - shelf.given.size
-        if (room <= 0 || !handles(shelf.type) || isDraining?.(shelf.type)) continue
-        const wants = handlerSenders.get(shelf.type)
-        const mails = shelf.take(priority, Math.min(room, handedAtOnceMax), wants)
+      for (const queue of this.#queues.values()) {
+        const room = this.#handlersMax(priority) - queue.given.size
+        if (room <= 0 || !handles(queue.type) || isDraining?.(queue.type)) continue
+        const wants = handlerSenders.get(queue.type)
+        const mails = queue.take(priority, Math.min(room, handedAtOnceMax), wants)
         for (const mail of mails)
           if (this.#isExpired(mail)) this.#close(mail, 'expired')
-          else handle(this.#give(shelf, mail))
+          else handle(this.#give(queue, mail))
         if (mails.length > 0) return true
       }
     }
@@ -198,20 +198,20 @@ export class MailDispatcher {
   claim(types: readonly string[] | undefined, from?: SenderFilter): GivenMail | undefined {
     if (this.#isStopped) return undefined
     for (let priority = 0; priority < mailPriorities.length; ) {
-      let first: { shelf: Shelf; mail: InboxMail } | undefined
-      for (const shelf of this.#shelves.values()) {
-        const wants = this.#readerSenders(shelf.type, types, from)
-        const mail = wants === 'none' ? undefined : shelf.peek(priority, wants)
+      let first: { queue: TypeQueue; mail: InboxMail } | undefined
+      for (const queue of this.#queues.values()) {
+        const wants = this.#readerSenders(queue.type, types, from)
+        const mail = wants === 'none' ? undefined : queue.peek(priority, wants)
         if (mail !== undefined && mail.cursor < (first?.mail.cursor ?? Number.POSITIVE_INFINITY))
-          first = { shelf, mail }
+          first = { queue, mail }
       }
       if (first === undefined) {
         priority += 1
         continue
       }
-      const { shelf, mail } = first
-      shelf.remove(priority, mail)
-      if (!this.#isExpired(mail)) return this.#give(shelf, mail)
+      const { queue, mail } = first
+      queue.remove(priority, mail)
+      if (!this.#isExpired(mail)) return this.#give(queue, mail)
       this.#close(mail, 'expired')
     }
     return undefined
@@ -243,9 +243,9 @@ export class MailDispatcher {
   end(cursor: number, reason?: ReceiptReason): boolean {
     const mail = unreadAt(this.#parts.store, cursor)
     if (mail === undefined) return false
-    const shelf = this.#shelf(mail.type)
-    const wasGiven = shelf.given.get(cursor) !== undefined
-    shelf.given.delete(cursor)
+    const queue = this.#queue(mail.type)
+    const wasGiven = queue.given.get(cursor) !== undefined
+    queue.given.delete(cursor)
     this.#close(mail, reason)
     if (wasGiven) this.pump()
     return true
@@ -274,7 +274,7 @@ export class MailDispatcher {
     this.#isClosed = true
     this.#watch?.cancel()
     this.#rest?.cancel()
-    for (const { pauses } of this.#shelves.values())
+    for (const { pauses } of this.#queues.values())
       for (const pause of pauses.values()) pause.cancel()
   }
 
@@ -284,17 +284,17 @@ export class MailDispatcher {
 
   /** A handler or reader may finish a mail that it got in time. */
   #expire(mail: InboxMail): void {
-    if (this.#shelf(mail.type).given.has(mail.cursor)) return
+    if (this.#queue(mail.type).given.has(mail.cursor)) return
     this.#close(mail, 'expired')
     // A mail that waited for another attempt may have held up others.
     this.#takeRest()
   }
 
-  #give(shelf: Shelf, mail: InboxMail): GivenMail {
+  #give(queue: TypeQueue, mail: InboxMail): GivenMail {
     const { clock, receipts } = this.#parts
     const { cursor } = mail
     const given: Given = { mail, untilMs: clock.monotonicMs() + this.#options.handlerMs }
-    shelf.given.set(cursor, given)
+    queue.given.set(cursor, given)
     this.#watchTime()
     receipts.owe(mail, 'delivered')
     return {
@@ -308,18 +308,18 @@ export class MailDispatcher {
   #ended(given: Given, ending: Ending): boolean {
     if (this.#successor !== undefined) return this.#successor.#ended(given, ending)
     const { mail } = given
-    const shelf = this.#shelf(mail.type)
-    if (shelf.given.get(mail.cursor) !== given || this.#isClosed) return false
-    this.#attempt(() => this.#end(shelf, mail, ending))
+    const queue = this.#queue(mail.type)
+    if (queue.given.get(mail.cursor) !== given || this.#isClosed) return false
+    this.#attempt(() => this.#end(queue, mail, ending))
     this.pump()
     return true
   }
 
-  #end(shelf: Shelf, mail: InboxMail, [reason, delayMs, detail]: Ending): void {
+  #end(queue: TypeQueue, mail: InboxMail, [reason, delayMs, detail]: Ending): void {
     const { cursor } = mail
-    shelf.given.delete(cursor)
+    queue.given.delete(cursor)
     if (reason === 'full') {
-      this.#return(shelf, mail, delayMs ?? backoffMs(1, this.#parts.random))
+      this.#return(queue, mail, delayMs ?? backoffMs(1, this.#parts.random))
       return
     }
     const isTransient = reason === 'handler-failed' || reason === 'handler-timeout'
@@ -329,7 +329,7 @@ export class MailDispatcher {
       return
     }
     this.count(cursor, attempts)
-    this.#return(shelf, mail, delayMs ?? backoffMs(attempts, this.#parts.random, retryWaits))
+    this.#return(queue, mail, delayMs ?? backoffMs(attempts, this.#parts.random, retryWaits))
   }
 
   /** The mail has been read, or becomes a dead letter. */
@@ -339,7 +339,7 @@ export class MailDispatcher {
     if (!store.finish(cursor)) return
     quota.remove(peer, payload.length)
     if (this.#attempts.delete(cursor)) store.note(`tries/${cursor}`, undefined)
-    const { pauses } = this.#shelf(mail.type)
+    const { pauses } = this.#queue(mail.type)
     pauses.get(cursor)?.cancel()
     pauses.delete(cursor)
     own.finished(mail, reason === undefined)
@@ -351,16 +351,16 @@ export class MailDispatcher {
     }
   }
 
-  #return(shelf: Shelf, mail: InboxMail, delayMs: number): void {
+  #return(queue: TypeQueue, mail: InboxMail, delayMs: number): void {
     const { from, cursor, priority, sequence } = mail
     this.#expiry.watch(mail.expiresMs)
     const back = () => {
-      shelf.pauses.delete(cursor)
-      shelf.putBack({ from, cursor, priority, sequence })
+      queue.pauses.delete(cursor)
+      queue.putBack({ from, cursor, priority, sequence })
       this.pump()
     }
     if (delayMs === 0) back()
-    else shelf.pauses.set(cursor, this.#parts.clock.setTimer(delayMs, back))
+    else queue.pauses.set(cursor, this.#parts.clock.setTimer(delayMs, back))
   }
 
   /** There is one timer for all mails, because most are finished long before their time is over. */
@@ -370,9 +370,9 @@ export class MailDispatcher {
       this.#watch = undefined
       const nowMs = clock.monotonicMs()
       let isAny = false
-      for (const shelf of this.#shelves.values())
-        for (const [, { mail, untilMs }] of [...shelf.given])
-          if (untilMs <= nowMs) this.#attempt(() => this.#end(shelf, mail, ['handler-timeout']))
+      for (const queue of this.#queues.values())
+        for (const [, { mail, untilMs }] of [...queue.given])
+          if (untilMs <= nowMs) this.#attempt(() => this.#end(queue, mail, ['handler-timeout']))
           else isAny = true
       if (isAny) this.#watchTime()
       this.pump()
@@ -389,16 +389,16 @@ export class MailDispatcher {
     }
   }
 
-  #shelf(type: string): Shelf {
-    const known = this.#shelves.get(type)
+  #queue(type: string): TypeQueue {
+    const known = this.#queues.get(type)
     if (known !== undefined) return known
-    const shelf = new Shelf(type, {
+    const queue = new TypeQueue(type, {
       store: this.#parts.store,
       searchLater: () => this.#takeRest(),
       originOf: (mail) => this.#parts.own.originOf(mail),
     })
-    this.#shelves.set(type, shelf)
-    return shelf
+    this.#queues.set(type, queue)
+    return queue
   }
 }
 

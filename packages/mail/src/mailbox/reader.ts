@@ -16,7 +16,7 @@ import {
 import { checkedAttempts, Reader, type ReaderSource } from '../reading/reader.ts'
 import type { GivenMail, MailDispatcher } from './mail-dispatcher.ts'
 import type { InboxMail, MailStore } from './ports.ts'
-import { unreadAt } from './shelf.ts'
+import { unreadAt } from './type-queue.ts'
 
 /** Which mail a reader takes. */
 export interface ReaderOptions {

@@ -1,6 +1,6 @@
 // Received mail. Mails of one sender, type and priority that have consecutive cursors and are
 // written together share a row of `inbox`, and one of `unread` as long as none or only the first of
-// them have been read. `cursor` is the cursor of the last one. A shelf is 4 · type + priority.
+// them have been read. `cursor` is the cursor of the last one. A queue is 4 · type + priority.
 
 import { checksumOf, type Database, type Row } from '@myelin/storage'
 import { mailPackMessagesMax } from '../mailbox/limits.ts'
@@ -9,9 +9,9 @@ import type { Mail } from '../mailbox/ports.ts'
 import { unpack } from './row-check.ts'
 
 /** A mail with its position. */
-export interface ShelvedMail {
+export interface QueuedMail {
   readonly mail: Mail
-  readonly shelf: number
+  readonly queue: number
   readonly peer: number
   readonly cursor: number
 }
@@ -30,7 +30,7 @@ interface Run {
 }
 
 interface InboxRow extends Run {
-  readonly shelf: number
+  readonly queue: number
   readonly mails: readonly Mail[]
 }
 
@@ -38,7 +38,7 @@ export class InboxRows {
   readonly #database: Database
   /** The last mails, which have not been written yet. */
   readonly #pack = new MailPack()
-  #shelf = 0
+  #queue = 0
   #peer = 0
   #last = 0
   #bytes = 0
@@ -50,11 +50,11 @@ export class InboxRows {
   }
 
   /** Adds a mail after all others. */
-  add({ mail, shelf, peer, cursor }: ShelvedMail): void {
-    const isNext = shelf === this.#shelf && peer === this.#peer && cursor === this.#last + 1
+  add({ mail, queue, peer, cursor }: QueuedMail): void {
+    const isNext = queue === this.#queue && peer === this.#peer && cursor === this.#last + 1
     if (!isNext || !this.#pack.add(mail)) {
       this.write()
-      this.#shelf = shelf
+      this.#queue = queue
       this.#peer = peer
       this.#pack.add(mail)
     }
@@ -67,53 +67,53 @@ export class InboxRows {
     const { messages } = this.#pack
     if (messages === 0) return
     const body = this.#pack.take()
-    const [last, shelf, peer, bytes] = [this.#last, this.#shelf, this.#peer, this.#bytes]
+    const [last, queue, peer, bytes] = [this.#last, this.#queue, this.#peer, this.#bytes]
     this.#bytes = 0
-    const mails = [last, shelf, peer, body, checksumOf(body), messages]
+    const mails = [last, queue, peer, body, checksumOf(body), messages]
     this.#database.run('INSERT INTO inbox VALUES (?, ?, ?, ?, ?, ?)', mails)
-    this.#addUnread(shelf, { peer, first: last - messages + 1, last }, bytes)
+    this.#addUnread(queue, { peer, first: last - messages + 1, last }, bytes)
   }
 
-  /** Yields unread mails of a shelf after one cursor and up to another, in order. */
-  *unread(shelf: number, after: number, upTo: number): Generator<ShelvedMail> {
+  /** Yields unread mails of a queue after one cursor and up to another, in order. */
+  *unread(queue: number, after: number, upTo: number): Generator<QueuedMail> {
     for (let at = after + 1; at <= upTo; ) {
-      const run = this.#unreadRun(shelf, at)
+      const run = this.#unreadRun(queue, at)
       if (run === undefined) return
       for (at = Math.max(at, run.first); at <= run.last; at += 1) {
         if (at > upTo) return
-        yield this.#mailAt(at) as ShelvedMail
+        yield this.#mailAt(at) as QueuedMail
       }
     }
   }
 
   /** Yields mails after one cursor and up to another, including read ones, in order. */
-  *history(after: number, upTo: number): Generator<ShelvedMail & { readonly isRead: boolean }> {
+  *history(after: number, upTo: number): Generator<QueuedMail & { readonly isRead: boolean }> {
     for (let at = after + 1; at <= upTo; ) {
       const row = this.#row(at)
       if (row === undefined) return
       for (at = Math.max(at, row.first); at <= row.last; at += 1) {
         if (at > upTo) return
-        yield { ...(this.#mailAt(at) as ShelvedMail), isRead: !this.#isUnread(row.shelf, at) }
+        yield { ...(this.#mailAt(at) as QueuedMail), isRead: !this.#isUnread(row.queue, at) }
       }
     }
   }
 
   /** Returns false if the mail has been read already, or does not exist. */
-  finishOne(cursor: number): { readonly shelf: number } | undefined {
+  finishOne(cursor: number): { readonly queue: number } | undefined {
     this.write()
     const found = this.#mailAt(cursor)
-    if (found === undefined || !this.#isUnread(found.shelf, cursor)) return undefined
-    this.finish(found.shelf, [{ cursor, bytes: found.mail.payload.length }])
+    if (found === undefined || !this.#isUnread(found.queue, cursor)) return undefined
+    this.finish(found.queue, [{ cursor, bytes: found.mail.payload.length }])
     return found
   }
 
   /** Marks mails with consecutive cursors as read. */
-  finish(shelf: number, mails: readonly Finished[]): void {
+  finish(queue: number, mails: readonly Finished[]): void {
     const [from, to] = [mails[0]?.cursor, mails.at(-1)?.cursor] as [number, number]
-    this.#shrink(shelf, from, mails)
-    if (to > from) this.#shrink(shelf, to, mails)
-    const range = [shelf, from, to]
-    this.#database.run('DELETE FROM unread WHERE shelf = ? AND cursor BETWEEN ? AND ?', range)
+    this.#shrink(queue, from, mails)
+    if (to > from) this.#shrink(queue, to, mails)
+    const range = [queue, from, to]
+    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor BETWEEN ? AND ?', range)
   }
 
   /** Removes read mails from rows that contain any of the cursors, except rows that extend beyond `upTo`. */
@@ -121,15 +121,15 @@ export class InboxRows {
     if (this.#known !== undefined && this.#known.first <= to) this.#known = undefined
     this.#database.run(
       `DELETE FROM inbox WHERE cursor BETWEEN ? AND ? AND cursor - messages < ? AND NOT EXISTS (
-        SELECT 1 FROM unread WHERE unread.shelf = inbox.shelf
+        SELECT 1 FROM unread WHERE unread.queue = inbox.queue
         AND unread.cursor BETWEEN inbox.cursor - inbox.messages + 1 AND inbox.cursor
       )`,
       [from, Math.min(upTo, to + mailPackMessagesMax), to],
     )
   }
 
-  hasUnread(shelf: number): boolean {
-    return this.#unreadRun(shelf, 0) !== undefined
+  hasUnread(queue: number): boolean {
+    return this.#unreadRun(queue, 0) !== undefined
   }
 
   /** Returns unread messages and bytes by sender. */
@@ -141,8 +141,8 @@ export class InboxRows {
   }
 
   /** Removes read mails from a row of `unread` that also contains others. */
-  #shrink(shelf: number, at: number, read: readonly Finished[]): void {
-    const run = this.#unreadRun(shelf, at)
+  #shrink(queue: number, at: number, read: readonly Finished[]): void {
+    const run = this.#unreadRun(queue, at)
     if (run === undefined || run.first > at) return
     const [from, to] = [read[0]?.cursor, read.at(-1)?.cursor] as [number, number]
     if (run.first >= from && run.last <= to) return
@@ -151,21 +151,21 @@ export class InboxRows {
       let bytes = 0
       for (const one of read) if (one.cursor >= run.first) bytes += one.bytes
       this.#database.run(
-        'UPDATE unread SET messages = ?, bytes = bytes - ? WHERE shelf = ? AND cursor = ?',
-        [run.last - to, bytes, shelf, run.last],
+        'UPDATE unread SET messages = ?, bytes = bytes - ? WHERE queue = ? AND cursor = ?',
+        [run.last - to, bytes, queue, run.last],
       )
       return
     }
-    const place = [shelf, run.last]
-    this.#database.run('DELETE FROM unread WHERE shelf = ? AND cursor = ?', place)
+    const place = [queue, run.last]
+    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor = ?', place)
     const before = { ...run, last: from - 1 }
-    this.#addUnread(shelf, before, this.#bytesOf(before))
+    this.#addUnread(queue, before, this.#bytesOf(before))
     const behind = { ...run, first: to + 1 }
-    if (behind.first <= behind.last) this.#addUnread(shelf, behind, this.#bytesOf(behind))
+    if (behind.first <= behind.last) this.#addUnread(queue, behind, this.#bytesOf(behind))
   }
 
-  #addUnread(shelf: number, { peer, first, last }: Run, bytes: number): void {
-    const values = [shelf, last, peer, bytes, last - first + 1]
+  #addUnread(queue: number, { peer, first, last }: Run, bytes: number): void {
+    const values = [queue, last, peer, bytes, last - first + 1]
     this.#database.run('INSERT INTO unread VALUES (?, ?, ?, ?, ?)', values)
   }
 
@@ -175,24 +175,24 @@ export class InboxRows {
     return bytes
   }
 
-  #isUnread(shelf: number, cursor: number): boolean {
-    const run = this.#unreadRun(shelf, cursor)
+  #isUnread(queue: number, cursor: number): boolean {
+    const run = this.#unreadRun(queue, cursor)
     return run !== undefined && run.first <= cursor
   }
 
   /** The first row that ends at a cursor or after it. */
-  #unreadRun(shelf: number, cursor: number): Run | undefined {
+  #unreadRun(queue: number, cursor: number): Run | undefined {
     const [row] = this.#database.rows(
-      'SELECT peer, cursor, messages FROM unread WHERE shelf = ? AND cursor >= ? ORDER BY cursor LIMIT 1',
-      [shelf, cursor],
+      'SELECT peer, cursor, messages FROM unread WHERE queue = ? AND cursor >= ? ORDER BY cursor LIMIT 1',
+      [queue, cursor],
     )
     return row && runOf(row)
   }
 
-  #mailAt(cursor: number): ShelvedMail | undefined {
+  #mailAt(cursor: number): QueuedMail | undefined {
     const row = this.#row(cursor)
     const mail = row?.mails[cursor - row.first]
-    return row && mail && { mail, cursor, shelf: row.shelf, peer: row.peer }
+    return row && mail && { mail, cursor, queue: row.queue, peer: row.peer }
   }
 
   /** The first row that ends at a cursor or after it. */
@@ -200,13 +200,13 @@ export class InboxRows {
     const known = this.#known
     if (known !== undefined && known.first <= cursor && cursor <= known.last) return known
     const [row] = this.#database.rows(
-      'SELECT peer, cursor, messages, shelf, mail, checksum FROM inbox WHERE cursor >= ? ORDER BY cursor LIMIT 1',
+      'SELECT peer, cursor, messages, queue, mail, checksum FROM inbox WHERE cursor >= ? ORDER BY cursor LIMIT 1',
       [cursor],
     )
     if (row === undefined) return undefined
     this.#known = {
       ...runOf(row),
-      shelf: Number(row[3]),
+      queue: Number(row[3]),
       mails: unpack(this.#database, row[4]),
     }
     return this.#known

@@ -12,7 +12,7 @@ import {
   type ReadLimits,
   type UnreadPlace,
 } from '../mailbox/ports.ts'
-import { type Finished, InboxRows, type ShelvedMail } from './inbox-rows.ts'
+import { type Finished, InboxRows, type QueuedMail } from './inbox-rows.ts'
 import { runsOf, takeWithin } from './mail-ranges.ts'
 import { Names } from './names.ts'
 import { RecentMails } from './recent-mails.ts'
@@ -30,10 +30,10 @@ export class StoredInbox {
   readonly #types: Names
   readonly #rows: InboxRows
   readonly #readKeptMax: number
-  /** By shelf. */
+  /** By queue. */
   readonly #recent = new Map<number, RecentMails<InboxMail>>()
   /** Mails that were read from the inbox but are not finished, by cursor. */
-  readonly #given = new TransientMap<number, Finished & { readonly shelf: number }>()
+  readonly #given = new TransientMap<number, Finished & { readonly queue: number }>()
   /** Finished mails, which the next transaction writes to disk. */
   readonly #finished = new Map<number, Finished[]>()
   #cursor: number
@@ -56,11 +56,11 @@ export class StoredInbox {
 
   accept(from: AgentId, mail: Mail): number {
     return this.#commits().write(() => {
-      const shelf = this.#types.number(mail.type) * 4 + mailPriorities.indexOf(mail.priority)
-      const recent = this.#recentOf(shelf)
+      const queue = this.#types.number(mail.type) * 4 + mailPriorities.indexOf(mail.priority)
+      const recent = this.#recentOf(queue)
       this.#cursor += 1
       const cursor = this.#cursor
-      this.#rows.add({ mail, shelf, peer: this.#peers.number(from), cursor })
+      this.#rows.add({ mail, queue, peer: this.#peers.number(from), cursor })
       recent.add(cursor, inboxMail(mail, from, cursor))
       return cursor
     })
@@ -83,19 +83,19 @@ export class StoredInbox {
 
   unread({ type, priority, after }: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
     if (!this.#types.has(type)) return []
-    const shelf = this.#types.number(type) * 4 + mailPriorities.indexOf(priority)
-    const recent = this.#recentOf(shelf)
+    const queue = this.#types.number(type) * 4 + mailPriorities.indexOf(priority)
+    const recent = this.#recentOf(queue)
     const upTo = this.#cursorDurable
-    const mails = recent.take(after, upTo, limits) ?? this.#unreadOnDisk(shelf, after, limits)
+    const mails = recent.take(after, upTo, limits) ?? this.#unreadOnDisk(queue, after, limits)
     if (mails.length === 0) recent.nothingBehind(after, upTo)
     for (const { cursor, payload } of mails)
-      this.#given.set(cursor, { cursor, shelf, bytes: payload.length })
+      this.#given.set(cursor, { cursor, queue, bytes: payload.length })
     return mails
   }
 
-  #unreadOnDisk(shelf: number, after: number, limits: ReadLimits): readonly InboxMail[] {
+  #unreadOnDisk(queue: number, after: number, limits: ReadLimits): readonly InboxMail[] {
     this.#show()
-    const found = this.#rows.unread(shelf, after, this.#cursorDurable)
+    const found = this.#rows.unread(queue, after, this.#cursorDurable)
     return takeWithin(
       found.map((one) => this.#inboxMail(one)),
       limits,
@@ -107,15 +107,15 @@ export class StoredInbox {
       const given = this.#given.get(cursor)
       if (given !== undefined) {
         this.#given.delete(cursor)
-        const finished = this.#finished.get(given.shelf)
-        if (finished === undefined) this.#finished.set(given.shelf, [given])
+        const finished = this.#finished.get(given.queue)
+        if (finished === undefined) this.#finished.set(given.queue, [given])
         else finished.push(given)
         return true
       }
       this.#write()
       const found = this.#rows.finishOne(cursor)
       if (found === undefined) return false
-      this.#recentOf(found.shelf).removed(cursor)
+      this.#recentOf(found.queue).removed(cursor)
       if (cursor <= this.#cursorKept) this.#rows.forget(cursor, cursor, this.#cursorKept)
       return true
     })
@@ -157,10 +157,10 @@ export class StoredInbox {
 
   #write(): void {
     this.#rows.write()
-    for (const [shelf, finished] of this.#finished) {
+    for (const [queue, finished] of this.#finished) {
       finished.sort((a, b) => a.cursor - b.cursor)
       for (const run of runsOf(finished, ({ cursor }) => cursor)) {
-        this.#rows.finish(shelf, run)
+        this.#rows.finish(queue, run)
         const [from, to] = [run[0]?.cursor, run.at(-1)?.cursor] as [number, number]
         // The mail comes after those that are kept for rereading.
         if (from <= this.#cursorKept) this.#rows.forget(from, to, this.#cursorKept)
@@ -169,16 +169,16 @@ export class StoredInbox {
     this.#finished.clear()
   }
 
-  #recentOf(shelf: number): RecentMails<InboxMail> {
-    const known = this.#recent.get(shelf)
+  #recentOf(queue: number): RecentMails<InboxMail> {
+    const known = this.#recent.get(queue)
     if (known !== undefined) return known
     // Mail from before this process started is only on disk.
     const recent = new RecentMails<InboxMail>(this.#cursor)
-    this.#recent.set(shelf, recent)
+    this.#recent.set(queue, recent)
     return recent
   }
 
-  #inboxMail({ mail, peer, cursor }: ShelvedMail): InboxMail {
+  #inboxMail({ mail, peer, cursor }: QueuedMail): InboxMail {
     return inboxMail(mail, this.#peers.name(peer) as AgentId, cursor)
   }
 }

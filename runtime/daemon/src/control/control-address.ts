@@ -2,7 +2,7 @@
 
 import { ipcAddress } from '@myelin/transport'
 import { socketPath } from '@myelin/transport/socket-path'
-import { controlPath } from './place.ts'
+import { controlPath } from './socket-path.ts'
 
 /** The multiaddr of the socket on which the daemon of `home` listens. */
 export function controlAddress(home: string): string {

@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { MyelinError, readLines } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import type { ControlFault, ControlMethod, ControlMethods } from './control-protocol.ts'
-import { controlSocket } from './place.ts'
+import { controlSocket } from './socket-path.ts'
 
 interface Answer<Result> {
   readonly result?: Result

@@ -13,7 +13,7 @@ test('an address that the machine lacks stops the start, with the way out', asyn
     })
 })
 
-test('a port in use is told of, whatever else works', async () => {
+test('a port in use is reported, whatever else works', async () => {
   await using first = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   const taken = (first.addresses[0] ?? '').split('/p2p/')[0] ?? ''
   await assert.rejects(createAgent({ listen: ['/ip4/127.0.0.1/tcp/0', taken] }), {

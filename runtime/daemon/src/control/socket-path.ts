@@ -4,7 +4,7 @@
  *
  * ```ts
  * // Fragment: the package `myelin` does not export this entry.
- * import { controlSocket } from '@myelin/daemon/control/place'
+ * import { controlSocket } from '@myelin/daemon/control/socket-path'
  *
  * console.log(controlSocket('.myelin'))
  * ```

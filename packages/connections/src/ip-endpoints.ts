@@ -6,7 +6,7 @@ import { isNearAddress } from './near-address.ts'
 
 export type Family = 4 | 6
 
-export interface Place {
+export interface IpEndpoint {
   readonly family: Family
   readonly host: string
   readonly port: number
@@ -27,7 +27,7 @@ const groupNetworks = /* @__PURE__ */ new NetworkList({
 })
 
 /** Undefined for an address without IP address and port, and for one that leads through a relay. */
-export function placeOf(address: string): Place | undefined {
+export function ipEndpointOf(address: string): IpEndpoint | undefined {
   const [, family, host, port] =
     /^(?:\/libp2p)?\/ip([46])\/([^/]+)\/(?:tcp|udp)\/(\d+)/.exec(address) ?? []
   if (host === undefined || address.includes('/p2p-circuit')) return undefined
@@ -46,6 +46,6 @@ export function isProbed(address: string, family: Family): boolean {
   return !isNearAddress(address) && !groupNetworks.admits(address)
 }
 
-export function isPrivate({ host }: Place): boolean {
+export function isPrivate({ host }: IpEndpoint): boolean {
   return privateNetworks.admits(udpAddress(host, 1))
 }

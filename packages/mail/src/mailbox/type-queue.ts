@@ -13,7 +13,7 @@ export interface Given {
   readonly untilMs: number
 }
 
-export interface ShelfParts {
+export interface TypeQueueParts {
   readonly store: MailStore
   /** A search has only passed over mail so far. It has to be repeated when other work has run. */
   searchLater(): void
@@ -21,19 +21,19 @@ export interface ShelfParts {
 }
 
 /** Priorities are indexes of `mailPriorities` here. */
-export class Shelf {
+export class TypeQueue {
   readonly type: string
   /** By cursor. */
   readonly given = new TransientMap<number, Given>()
   /** Delays of mails that are delivered again. */
   readonly pauses = new Map<number, Timer>()
-  readonly #parts: ShelfParts
+  readonly #parts: TypeQueueParts
   /** By priority: mail after this position has not been looked at yet. */
   readonly #positions: number[] = mailPriorities.map(() => 0)
   /** By priority: mail before the position that is still to be delivered. */
   readonly #backlogs: Backlog[] = mailPriorities.map(() => new Backlog())
 
-  constructor(type: string, parts: ShelfParts) {
+  constructor(type: string, parts: TypeQueueParts) {
     this.type = type
     this.#parts = parts
   }
