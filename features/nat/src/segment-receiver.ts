@@ -46,8 +46,8 @@ export class SegmentReceiver {
   ack(): AckFrame {
     const bits = new Uint8Array(Math.ceil((this.#highest + 1 - this.#next) / 8))
     for (const segment of this.#early.keys()) {
-      const endpoint = segment - this.#next
-      bits[endpoint >> 3] = (bits[endpoint >> 3] as number) | (1 << (endpoint & 7))
+      const offset = segment - this.#next
+      bits[offset >> 3] = (bits[offset >> 3] as number) | (1 << (offset & 7))
     }
     return { kind: 'ack', order: this.#order, next: this.#next, limit: this.#limit, bits }
   }

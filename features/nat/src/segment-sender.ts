@@ -231,7 +231,7 @@ export class SegmentSender implements Disposable {
   }
 
   #hasArrived({ number }: Segment): boolean {
-    const endpoint = number - this.#ack.next
-    return endpoint < 0 || (((this.#ack.bits[endpoint >> 3] ?? 0) >> (endpoint & 7)) & 1) === 1
+    const offset = number - this.#ack.next
+    return offset < 0 || (((this.#ack.bits[offset >> 3] ?? 0) >> (offset & 7)) & 1) === 1
   }
 }
