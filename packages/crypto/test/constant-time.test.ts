@@ -187,7 +187,7 @@ test('what is compared byte by byte is public', () => {
   // Certificates, requests, revocation lists, the hashes of logs, ids and digests of mail hold nothing secret,
   // and neither do the batches of a vault, as everybody in it gets them.
   const publicFolders =
-    /^\w+\/(?:identity\/src\/x509|guard\/src\/audit|(?:node\/src\/audit|audit\/src)|fabric\/src\/mailbox|vault\/src)\//
+    /^\w+\/(?:identity\/src\/x509|guard\/src\/audit|audit\/src|mail\/src\/mailbox|vault\/src)\//
   for (const path of paths) if (publicFolders.test(path)) paths.delete(path)
   assert.deepEqual([...paths].sort(), Object.keys(publicComparisons).sort())
 })
