@@ -84,8 +84,8 @@ export function decodeFailure(payload: Uint8Array): RequestFailure {
   const code = reader.u16()
   const rest = reader.take(Math.min(reader.remaining, textBytesMax + 1 + reasonBytesMax))
   const markAt = rest.indexOf(reasonMark)
-  const text = utf8Decode(rest.subarray(0, Math.min(markAt < 0 ? Infinity : markAt, textBytesMax)))
   const json = markAt < 0 ? undefined : utf8Decode(rest.subarray(markAt + 1))
   const parsed = json === undefined ? undefined : parseBoundedJson(json)
+  const text = utf8Decode(rest.subarray(0, Math.min(parsed ? markAt : Infinity, textBytesMax)))
   return new RequestFailure(code, text ?? 'no reason given', readReason(parsed?.ok && parsed.value))
 }
