@@ -115,7 +115,7 @@ suite('the long checks', { concurrency: 2 }, () => {
     assert.match(output, /^manual +the change does not concern it$/m)
     assert.match(
       output,
-      /^tests +3 of 4 files: features\/vault 1, packages\/base 1, packages\/node 1$/m,
+      /^tests +3 of 4 files: features\/vault 1, packages\/base 1, runtime\/node 1$/m,
     )
     assert.match(output, /^mesh +it belongs to the weekly run$/m)
 
