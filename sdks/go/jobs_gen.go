@@ -279,6 +279,8 @@ type JobWorkParams struct {
 	// A text of job-export. The worker then replays only that job, runs no step, and ends with an
 	// error if its code does not fit.
 	ReplayOf *string `json:"replayOf,omitempty"`
+	// Pass 2 if the worker calls job-step.
+	StepsVersion int `json:"stepsVersion,omitempty"`
 }
 
 // Yield stores parts of a run, or of one of its steps.
@@ -319,7 +321,7 @@ type JobStepParams struct {
 	// True if no further attempt can succeed.
 	IsFinal bool `json:"isFinal,omitempty"`
 	// It is one of begin, finish, sleep, receive, child, deliver, observe, suspend, retry, due, again,
-	// postpone, abandon.
+	// postpone, abandon, stored, replayed, fail.
 	Action  string         `json:"action"`
 	Name    string         `json:"name,omitempty"`
 	Value   any            `json:"value,omitempty"`
@@ -330,13 +332,16 @@ type JobStepParams struct {
 	DelayMs   *int64 `json:"delayMs,omitempty"`
 	Delivered *int64 `json:"delivered,omitempty"`
 	IsOfSteps bool   `json:"isOfSteps,omitempty"`
-	// True if the program takes news and open steps.
+	// Stands for stepsVersion of job-work, which an agent of 0.4.0 refuses.
 	IsLive bool `json:"isLive,omitempty"`
 	// True if its handler can continue after this sleep.
 	IsResumable bool `json:"isResumable,omitempty"`
 	// True if another attempt of the step would fail in the same way.
 	IsLasting bool   `json:"isLasting,omitempty"`
 	UntilMs   *int64 `json:"untilMs,omitempty"`
+	// That of the last page of stored.
+	Cursor *int64   `json:"cursor,omitempty"`
+	Names  []string `json:"names,omitempty"`
 }
 
 // Finish ends a run with a result or an error.
@@ -352,6 +357,8 @@ type JobFinishParams struct {
 	// True if no further attempt can succeed.
 	IsFinal bool `json:"isFinal,omitempty"`
 	Result  any  `json:"result,omitempty"`
+	// The steps, waits and children whose failures have led to error.
+	FailedCalls []string `json:"failedCalls,omitempty"`
 }
 
 // Beat renews the lease of a worker. With mayBlock, it keeps its jobs until its next beat, however
@@ -377,6 +384,20 @@ type JobDrainParams struct {
 	// The number that job-work has given as ready.
 	Worker  int64  `json:"worker"`
 	DrainMs *int64 `json:"drainMs,omitempty"`
+}
+
+// Wake ends the sleep of a job whose handler has gone on by itself.
+func (s Jobs) Wake(ctx context.Context, params JobWakeParams) (JobWakeResult, error) {
+	return call[JobWakeResult](ctx, s.agent, "job-wake", params)
+}
+
+// JobWakeParams are the parameters of [Jobs.Wake].
+type JobWakeParams struct {
+	// The number that job-work has given as ready.
+	Worker int64  `json:"worker"`
+	From   string `json:"from"`
+	ID     string `json:"id"`
+	Fence  int64  `json:"fence"`
 }
 
 // JobSubmitResult is a result, or a part of one.
@@ -547,6 +568,19 @@ type JobQueuesResult struct {
 	Queues []JobQueue `json:"queues"`
 }
 
+// JobStoredCall is a result, or a part of one.
+type JobStoredCall struct {
+	Name string `json:"name"`
+	// It is set if the handler has to make this call.
+	FirstIndex *int64 `json:"firstIndex,omitempty"`
+	// That of its outcome in the journal.
+	Index *int64 `json:"index,omitempty"`
+	// It is set if the program may answer the call itself. It is one of step, sleep.
+	Kind  string          `json:"kind,omitempty"`
+	Order *int64          `json:"order,omitempty"`
+	Value json.RawMessage `json:"value,omitempty"`
+}
+
 // JobStepAnswer is a result, or a part of one.
 type JobStepAnswer struct {
 	IsOpen *bool `json:"isOpen,omitempty"`
@@ -570,4 +604,16 @@ type JobStepAnswer struct {
 	Message       string          `json:"message,omitempty"`
 	IsFinal       *bool           `json:"isFinal,omitempty"`
 	NeedsDelivery *bool           `json:"needsDelivery,omitempty"`
+	// True if there has been news since the last due.
+	HasNews *bool           `json:"hasNews,omitempty"`
+	Calls   []JobStoredCall `json:"calls,omitempty"`
+	// It is set if stored has another page.
+	Cursor *int64 `json:"cursor,omitempty"`
+	// The highest order in the journal.
+	LastOrder *int64 `json:"lastOrder,omitempty"`
+}
+
+// JobWakeResult is a result, or a part of one.
+type JobWakeResult struct {
+	IsWoken bool `json:"isWoken"`
 }

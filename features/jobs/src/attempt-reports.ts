@@ -32,10 +32,6 @@ export type Ending = { readonly outcome: Exclude<Report['outcome'], 'running'> }
   Pick<Report, 'error' | 'stack' | 'result' | 'proof' | 'sleep'>
 >
 
-/** What an attempt and its run need of its reports. The optional members serve leases that the process holds itself. */
-export type Reports = Omit<AttemptReports, Own> & Partial<Pick<AttemptReports, Own>>
-type Own = 'hasStoredStep' | 'confirmStart' | 'releaseHandler'
-
 export interface ReportsParts {
   readonly lease: Lease
   readonly clock: Clock

@@ -4,30 +4,25 @@ import { type Timer, type TraceSpan, withoutCauses } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
 import { Refusal } from '@myelin/fabric'
 import type { Admission, Applicant } from './admission.ts'
-import type { AttemptRelay, Interruption, RelayedEnd, RelayHost } from './attempt-relay.ts'
-import { AttemptReports, type Ending, type Reports } from './attempt-reports.ts'
+import { AttemptReports, type Ending } from './attempt-reports.ts'
 import type { Lease, LeasedAttempt } from './backend.ts'
-import { hasCode, jobError, lostLease } from './errors.ts'
+import { asleep, hasCode, jobError, lostLease } from './errors.ts'
 import { detailsOf, reasonOf, redactedReasonOf } from './handler-errors.ts'
-import { type HandlerHost, HandlerRun, type HandlerTerms, type RunEnd } from './handler-run.ts'
+import type { RunEnd } from './handler-run.ts'
 import type { KeptRuns } from './kept-runs.ts'
+import { LeasedRun, type LeasedTerms, type LeaseHost } from './leased-run.ts'
 import { callMsDefault, lossGraceMs, reasonLengthMax } from './limits.ts'
 import { resultLeaf, taskDigest } from './result-proof.ts'
 import { spanFacts } from './spans.ts'
 import type { Suspension } from './steps/run-journal.ts'
-import { acceptsSender } from './steps/senders.ts'
 
-export interface AttemptParts extends HandlerTerms {
+export interface AttemptParts extends LeasedTerms {
   readonly graceMs: number
   readonly concurrency: number
   /** Shared by the workers whose handlers run in one process. */
   readonly admission: Admission
   readonly waits: { readonly parent: { run<Value>(id: string, work: () => Value): Value } }
   readonly kept: KeptRuns
-  /** Set in an agent for the worker of an attached program. It is called instead of `handler`. */
-  readonly relay?: ((host: RelayHost) => AttemptRelay) | undefined
-  /** Set in an attached program, whose reports go to its agent. */
-  readonly reports?: Reports | undefined
   sign(leaf: Uint8Array): Promise<Uint8Array>
   /** Called once, when the attempt gives up its slot. */
   vacated(): void
@@ -37,7 +32,8 @@ export interface AttemptParts extends HandlerTerms {
 
 export type AttemptOutcome = 'done' | 'failed' | 'cancelled' | 'lost' | 'handover' | 'asleep'
 
-type End = RunEnd | RelayedEnd
+/** The outcomes with which a worker can end an attempt whose handler is running. */
+type Interruption = 'failed' | 'refused' | 'lost' | 'handover'
 
 export class Attempt implements LeasedAttempt {
   readonly id: string
@@ -48,11 +44,10 @@ export class Attempt implements LeasedAttempt {
   readonly #applicant: Applicant
   readonly #parts: AttemptParts
   readonly #lease: Lease
-  readonly #reports: Reports
+  readonly #reports: AttemptReports
   readonly #span: TraceSpan
   readonly #startMs: number
-  #handler: HandlerRun | undefined
-  #relay: AttemptRelay | undefined
+  #leased: LeasedRun | undefined
   #aborted: { readonly reason: unknown } | undefined
   /** That of the time limit, and after an abort that of the grace. */
   #timer: Timer | undefined
@@ -70,15 +65,13 @@ export class Attempt implements LeasedAttempt {
     this.#lease = lease
     this.id = lease.id
     this.#applicant = { worker: parts, isolation: lease.isolation, admit: () => this.#admitted() }
-    this.#startMs = clock.monotonicMs() - (lease.ageMs ?? 0)
-    this.#reports =
-      parts.reports ??
-      new AttemptReports({
-        lease,
-        clock,
-        ending: () => this.#isRunning || this.#vacate(),
-        refused: (error) => this.lose(error),
-      })
+    this.#startMs = clock.monotonicMs()
+    this.#reports = new AttemptReports({
+      lease,
+      clock,
+      ending: () => this.#isRunning || this.#vacate(),
+      refused: (error) => this.lose(error),
+    })
     this.#span = tracer.begin(`process ${queue}`, {
       kind: 'consumer',
       parent: lease.trace,
@@ -88,12 +81,7 @@ export class Attempt implements LeasedAttempt {
 
   /** Whether it has stored a step. */
   get hasProgressed(): boolean {
-    return this.#reports.hasStoredStep === true
-  }
-
-  /** False once its handler has ended or sleeps. */
-  get isRunning(): boolean {
-    return this.#isRunning
+    return this.#reports.hasStoredStep
   }
 
   get lease(): Lease {
@@ -125,7 +113,6 @@ export class Attempt implements LeasedAttempt {
   withdraw(): void {
     this.#isWithdrawn = true
     this.#giveBack()
-    if (this.#isRunning && this.#aborted === undefined) this.#relay?.withdraw()
   }
 
   #giveBack(): void {
@@ -143,7 +130,7 @@ export class Attempt implements LeasedAttempt {
     else if (!this.#lease.isOnlyAttempt) {
       const reason = lostLease(this.id)
       this.interrupt('handover', reason)
-      this.#reports.releaseHandler?.(reason)
+      this.#reports.releaseHandler(reason)
     }
   }
 
@@ -163,7 +150,7 @@ export class Attempt implements LeasedAttempt {
     else {
       this.#hasBegun = true
       // A refusal ends the attempt through `lose`.
-      this.#unlessStalled(this.#reports.confirmStart?.() ?? Promise.resolve()).then(pace, () => {})
+      this.#unlessStalled(this.#reports.confirmStart()).then(pace, () => {})
     }
   }
 
@@ -192,7 +179,7 @@ export class Attempt implements LeasedAttempt {
       this.#timer = clock.setTimer(timeLimitMs, () =>
         this.interrupt('failed', jobError('JOB_TIME_LIMIT', timeLimitText(timeLimitMs))),
       )
-    const end = await new Promise<End | undefined>((resolve) => this.#call(resolve))
+    const end = await new Promise<RunEnd | undefined>((resolve) => this.#call(resolve))
     const ending =
       end && (await this.#endingOf(end).catch((error: unknown) => this.#failureOf(error)))
     this.#isRunning = false
@@ -203,8 +190,8 @@ export class Attempt implements LeasedAttempt {
   }
 
   /** Begins the handler, or lets it go on. `ended` gets nothing if the attempt has no handler any more. */
-  async #call(ended: (end: End | undefined) => void): Promise<void> {
-    const host: HandlerHost = {
+  async #call(ended: (end: RunEnd | undefined) => void): Promise<void> {
+    const host: LeaseHost = {
       lease: this.#lease,
       reports: this.#reports,
       startMs: this.#startMs,
@@ -219,33 +206,21 @@ export class Attempt implements LeasedAttempt {
       },
       ended,
     }
-    if (this.#parts.relay !== undefined) {
-      this.#relay = this.#parts.relay({
-        ...host,
-        sharesStacks: this.#parts.sharesStacks(this.#lease),
-        acceptsSender: (query) => acceptsSender(this.#parts, host, query),
-        interrupt: (outcome, reason) => this.interrupt(outcome, reason),
-        ended,
-      })
-      if (this.#isWithdrawn) this.#relay.withdraw()
-      return
-    }
     const kept = this.#parts.kept.take(this.#lease)
     const isReady = kept !== undefined && (await kept.isStored) && (await kept.run.prepare(host))
-    if (isReady && this.#aborted === undefined && !kept.run.isAborted) {
-      this.#handler = kept.run
+    if (isReady && this.#aborted === undefined && !kept.run.handler.isAborted) {
+      this.#leased = kept.run
       return this.#parts.waits.parent.run(this.id, () => kept.run.resume(host))
     }
-    kept?.run.drop()
+    kept?.run.handler.drop()
     if (this.#aborted !== undefined) return ended(undefined)
-    const run = new HandlerRun(this.#parts, host)
-    this.#handler = run
-    void this.#parts.waits.parent.run(this.id, () => this.#span.run(() => run.start()))
+    const run = new LeasedRun(this.#parts, host)
+    this.#leased = run
+    void this.#parts.waits.parent.run(this.id, () => this.#span.run(() => run.handler.start()))
   }
 
-  async #endingOf(end: End): Promise<Ending> {
+  async #endingOf(end: RunEnd): Promise<Ending> {
     if (this.#aborted !== undefined) return { outcome: 'lost' }
-    if ('ending' in end) return end.ending
     if ('error' in end) return this.#verdictOn(end.error)
     const { id, fence, input } = this.#lease
     const { queue, sign } = this.#parts
@@ -258,7 +233,7 @@ export class Attempt implements LeasedAttempt {
   #verdictOn(thrown: unknown): Ending {
     const failure = this.#failureOf(thrown)
     const { error = '' } = failure
-    const verdict = this.#handler?.verdictOn(error)
+    const verdict = this.#leased?.verdictOn(thrown)
     if (verdict === undefined) return failure
     const advised =
       error.slice(0, reasonLengthMax - verdict.advice.length).toWellFormed() + verdict.advice
@@ -267,7 +242,7 @@ export class Attempt implements LeasedAttempt {
 
   #suspend({ sleep, remark, failure, isMisfit = false, isResumable }: Suspension): void {
     const { clock, logger, kept } = this.#parts
-    const run = this.#handler as HandlerRun
+    const run = this.#leased as LeasedRun
     this.#isRunning = false
     this.#timer?.cancel()
     const ending =
@@ -277,13 +252,18 @@ export class Attempt implements LeasedAttempt {
     const reporting = this.#report({ ...ending, sleep })
     this.#aborted = { reason: undefined }
     const startMs = clock.monotonicMs()
-    const early = { lease: this.#lease, isStored: reporting, isMisfit, logger }
-    if (!sleep.isRetry)
-      run.whenGoingOn(
-        () => void kept.sleepDelays.wake({ ...early, sleptMs: clock.monotonicMs() - startMs }),
-      )
+    const { id, fence, wake } = this.#lease
+    const onGoingOn = (): void =>
+      void kept.sleepDelays.wake({
+        id,
+        wake: async () => (await reporting) && (await wake?.({ id, fence })) === true,
+        sleptMs: clock.monotonicMs() - startMs,
+        isMisfit,
+        logger,
+      })
+    run.suspend(reporting, sleep.isRetry ? undefined : onGoingOn)
     if (isResumable) kept.add(this.#lease, run, reporting)
-    else run.drop()
+    else run.handler.drop(asleep(id, isMisfit ? 'changed_code' : undefined))
     this.#vacate()
   }
 
@@ -293,7 +273,7 @@ export class Attempt implements LeasedAttempt {
     const { logger, queue, decode } = this.#parts
     const { id: job, attempt } = this.#lease
     // Only a program at the door has a decoder, and it prints its exceptions itself.
-    const isCancellation = hasCode(error, 'JOB_CANCELLED') && this.#handler?.isCancelled
+    const isCancellation = hasCode(error, 'JOB_CANCELLED') && this.#leased?.isCancelled
     if (this.#aborted === undefined && decode === undefined && !isCancellation)
       logger.log('warn', 'job-handler-failed', { queue, job, attempt, ...exceptionFields(shown) })
     if (!this.#parts.sharesStacks(this.#lease))
@@ -324,8 +304,7 @@ export class Attempt implements LeasedAttempt {
       this.#vacate()
     })
     if (!this.#isHandlerCalled) this.#vacate()
-    this.#handler?.abort(reason)
-    this.#relay?.abort(reason, this.ending?.outcome)
+    this.#leased?.handler.abort(reason)
   }
 
   #vacate(): void {
@@ -346,7 +325,6 @@ export class Attempt implements LeasedAttempt {
     const { id: job, attempt } = this.#lease
     if (outcome === 'failed' || outcome === 'lost')
       logger.log('warn', `job-attempt-${outcome}`, { queue, job, attempt, reason: reasonOf(why) })
-    this.#relay?.settle(outcome === 'lost' || outcome === 'cancelled' ? { reason: why } : undefined)
     // The reason may quote the input, which no span contains.
     this.#span.end(outcome === 'done' || outcome === 'asleep' ? undefined : outcome)
     ended(this, outcome, clock.monotonicMs() - this.#startMs)

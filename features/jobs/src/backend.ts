@@ -293,10 +293,8 @@ export interface Lease extends Assignment {
   readonly wake?: ((hold: Pick<Assignment, 'id' | 'fence'>) => Promise<boolean>) | undefined
   /** Asks about a sender that this agent does not know. */
   readonly standingOf?: ((sender: AgentId) => Promise<SenderStanding>) | undefined
-  /** Set in an attached program, whose agent decides if the message of a sender counts. */
+  /** Set in a trial, where no agent decides if the message of a sender counts. */
   readonly acceptsSender?: ((query: SenderQuery) => Promise<boolean>) | undefined
-  /** Set in an attached program: how long its agent had the lease before it. */
-  readonly ageMs?: number | undefined
   /** Where no keeper has checked who has made the result of a child, this does. It rejects with `JOB_FORBIDDEN`. */
   readonly checkChild?: ((child: ChildResult) => Promise<void>) | undefined
   /** Rejects with `JOB_LOST` or `JOB_CANCELLED` if the job is no longer this attempt's. */

@@ -1,6 +1,6 @@
 // The errors of jobs.
 
-import { MyelinError } from '@myelin/base'
+import { type ErrorReason, MyelinError } from '@myelin/base'
 
 export type JobErrorCode =
   /** The job has gone to sleep, so this run of its handler is over. */
@@ -51,9 +51,14 @@ const passing: ReadonlySet<JobErrorCode> = new Set([
 ])
 
 /** The kind follows from the code. */
-export function jobError(code: JobErrorCode, message: string, cause?: unknown): JobError {
+export function jobError(
+  code: JobErrorCode,
+  message: string,
+  cause?: unknown,
+  why?: ErrorReason,
+): JobError {
   const kind = passing.has(code) ? 'recoverable' : code === 'JOB_PROTOCOL' ? 'protocol' : 'usage'
-  return new JobError(code, message, { kind, cause })
+  return new JobError(code, message, { kind, cause, reason: why?.reason, data: why?.data })
 }
 
 export function hasCode(error: unknown, ...codes: readonly JobErrorCode[]): error is JobError {
@@ -86,8 +91,8 @@ export function deadJob(id: string, reason: string | undefined): JobError {
   return jobError('JOB_DEAD', `the job ${id} has failed: ${reason}`)
 }
 
-export function asleep(id: string): JobError {
-  return jobError('JOB_ASLEEP', `the job ${id} has gone to sleep`)
+export function asleep(id: string, reason?: 'changed_code'): JobError {
+  return jobError('JOB_ASLEEP', `the job ${id} has gone to sleep`, undefined, { reason })
 }
 
 export function lostLease(id: string): JobError {

@@ -46,12 +46,17 @@ function fieldsOf(thrown: unknown): string {
     .join(' ')
 }
 
-function chainOf(thrown: unknown): readonly unknown[] {
+/** The error with its causes, and with the errors of an `AggregateError`. */
+export function chainOf(thrown: unknown): readonly unknown[] {
   const chain = new Set([thrown])
-  for (const one of chain) {
-    const inner: unknown[] = one instanceof AggregateError ? one.errors : []
-    for (const cause of [isError(one) ? one.cause : undefined, ...inner])
-      if (cause !== undefined && cause !== null && chain.size <= causesMax) chain.add(cause)
+  try {
+    for (const one of chain) {
+      const inner: unknown[] = one instanceof AggregateError ? one.errors : []
+      for (const cause of [isError(one) ? one.cause : undefined, ...inner])
+        if (cause !== undefined && cause !== null && chain.size <= causesMax) chain.add(cause)
+    }
+  } catch {
+    // A getter of the error has thrown.
   }
   return [...chain]
 }

@@ -1,51 +1,62 @@
 // One call of a handler. It lasts for one attempt, or for several if it stays in memory while its job sleeps.
 
 import { getEventListeners } from 'node:events'
-import { equalBytes, type Tracer } from '@myelin/base'
+import type { Clock, Logger, Tracer } from '@myelin/base'
 import type { Contract } from '@myelin/base/contracts'
 import { Refusal } from '@myelin/fabric'
-import { asleep, hasCode } from './errors.ts'
+import type { Lease } from './backend.ts'
+import { asleep, hasCode, type JobError } from './errors.ts'
 import type { RunningJob } from './handler.ts'
 import { isParts, type PartSink, streamParts } from './part-stream.ts'
 import { declaredBy, parsedBy, refusal } from './queue-contracts.ts'
 import { HandlerSteps } from './steps/handler-steps.ts'
-import { Replay, type Verdict } from './steps/replay.ts'
-import type { RunHost, RunTerms } from './steps/run-journal.ts'
+import type { StepReplay } from './steps/replay.ts'
 import { currentStep } from './steps/step-execution.ts'
 import { stepMethods } from './steps/step-methods.ts'
 import { decodeValue, encodeValue, type ValueKind } from './values.ts'
 
-/** What a handler needs whose program runs the steps itself. */
-export interface Door {
-  replay(): Replay
-  /** Called when the run goes to sleep and stays in memory, and when it goes on. */
-  onSleep?: () => void
-  onWake?: () => void
-}
-
-export interface HandlerTerms extends RunTerms {
+export interface HandlerTerms {
+  readonly queue: string
+  readonly clock: Clock
+  readonly logger: Logger
   readonly tracer: Tracer
   readonly contract?: Contract | undefined
-  /** Only one with `decode` gets the second argument. */
-  handler(job: RunningJob, door?: Door): unknown
+  handler(job: RunningJob): unknown
   /** What the handler gets for its input and checkpoint. */
   readonly decode?: typeof decodeValue | undefined
 }
 
 export type RunEnd = { readonly result: Uint8Array } | { readonly error: unknown }
 
-export interface HandlerHost extends RunHost {
+export interface JobFacts
+  extends Pick<Lease, 'id' | 'from' | 'submitter' | 'input' | 'attempt' | 'fence'> {
+  readonly checkpoint: { readonly value: Uint8Array } | undefined
+}
+
+/** Where a run stores its work: at the lease (leased-run.ts), or through the door (feature/attached/attached-run.ts). */
+export interface HandlerHost {
+  /** These two are of the present attempt. */
+  readonly job: JobFacts
+  readonly trace: string | undefined
+  replay(): StepReplay
+  /** Reads the journal, if there is one. */
+  load(): Promise<void> | undefined
+  /** A promise resolves when there is room for more. */
+  add(part: Uint8Array): Promise<void> | undefined
+  save(checkpoint: Uint8Array): Promise<void>
+  /** See `Replay`. The agent of an attached program makes these checks at `job-finish`. */
+  checkEnd?(): Promise<void> | undefined
+  checkRefusal?(message: string): Promise<void> | undefined
   /** See `SleepDelays`. */
   sleepDelayMs(): number
+  aborted?(): void
   /** Called when the handler has ended, and its steps are stored. */
-  ended(end: RunEnd): void
+  ended(end: RunEnd): unknown
 }
 
 export class HandlerRun {
   readonly #terms: HandlerTerms
-  readonly #door: Door = { replay: () => this.#openReplay() }
-  #host: HandlerHost
-  #replay: Replay | undefined
+  readonly #host: HandlerHost
   #steps: HandlerSteps | undefined
   #stop: AbortController | undefined
   #aborted: { readonly reason: unknown } | undefined
@@ -56,8 +67,8 @@ export class HandlerRun {
   #onGoingOn: (() => void) | undefined
   /** Set in the turn in which a sleep has aborted the signal. */
   #isUnwinding = false
-  /** While it sleeps in memory: the number of its parts. */
-  #asleep: { readonly parts: number } | undefined
+  /** Whether it sleeps in memory. */
+  #isKept = false
   /** Whether code outside of steps has read what differs between attempts, or listens to the signal. */
   #hasReadAttempt = false
   #hasListened = false
@@ -71,14 +82,8 @@ export class HandlerRun {
     return this.#aborted !== undefined
   }
 
-  /** Whether its job was cancelled, and only cleans up. */
-  get isCancelled(): boolean {
-    return this.#replay?.isCancelled === true
-  }
-
-  /** About the memory that its journal takes. */
-  get bytes(): number {
-    return this.#host.lease.input.length + (this.#replay?.bytes ?? 0)
+  get isRunning(): boolean {
+    return !this.isAborted && !this.#hasEnded
   }
 
   /** Never rejects. */
@@ -93,31 +98,30 @@ export class HandlerRun {
     if ('error' in end) this.#return(end.error)
     if ('error' in end && end.error instanceof Refusal && !this.isAborted) {
       await this.#steps?.catchUp()
-      if (!this.isAborted) await this.#replay?.checkRefusal(end.error.message)
+      if (!this.isAborted) await this.#host.checkRefusal?.(end.error.message)
     }
     // Steps beside the one that has failed are paid for, so they are stored.
     if (this.#steps !== undefined) await this.#steps.drain({ hasFailed: true })
     this.#hasEnded = true
-    this.#replay?.stopWatching()
     this.#steps?.stop()
     this.#host.ended(end)
   }
 
-  /** See `Replay.verdictOn`. */
-  verdictOn(error: string): Verdict | undefined {
-    return this.#replay?.verdictOn(error)
+  /** The steps, waits and children whose errors are this one, or its causes. */
+  callsBehind(thrown: unknown): readonly string[] {
+    return this.#steps?.callsBehind(thrown) ?? []
   }
 
   abort(reason: unknown): void {
     if (this.#aborted !== undefined) return
     this.#aborted = { reason }
-    this.#replay?.stopWatching()
+    this.#host.aborted?.()
     this.#steps?.stop(reason)
     this.#stop?.abort(reason)
   }
 
   /** Its job sleeps, and the run is over. */
-  drop(): void {
+  drop(reason: JobError = asleep(this.#host.job.id)): void {
     const { clock } = this.#terms
     if (this.#stop !== undefined && !this.isAborted) {
       const unwound = (): void => {
@@ -127,53 +131,50 @@ export class HandlerRun {
       if (clock.deferLast === undefined) clock.setTimer(0, unwound)
       else clock.deferLast(unwound)
     }
-    this.abort(asleep(this.#host.lease.id))
+    this.abort(reason)
   }
 
-  /** Its job goes to sleep. A program at the door unwinds its handler then, so that cannot go on. */
+  /** Call it when its job goes to sleep. */
   whenGoingOn(callback: () => void): void {
-    if (this.#terms.decode === undefined && !this.#hasReturned) this.#onGoingOn = callback
+    if (!this.#hasReturned) this.#onGoingOn = callback
   }
 
   /** Its job sleeps, and the run may go on. */
   keep(): void {
-    this.#asleep = { parts: this.#host.reports.nextIndex }
-    this.#door.onSleep?.()
+    this.#isKept = true
   }
 
-  /** Reads what the journal has gained. False if the handler has to begin again. It never rejects. */
-  async prepare(host: HandlerHost): Promise<boolean> {
-    const { lease } = host
-    const parts = this.#asleep?.parts ?? Infinity
-    if (lease.checkpoint !== undefined || lease.parts < parts) return false
-    if (this.isAborted || !equalBytes(lease.input, this.#host.lease.input)) return false
-    const isSame = await this.#replay?.resume(host).catch(() => false)
-    return isSame === true && !this.isAborted
-  }
-
-  /** Call it when `prepare` has resolved with true. */
-  resume(host: HandlerHost): void {
-    host.reports.continueAt(this.#asleep?.parts ?? 0)
-    this.#host = host
-    this.#asleep = undefined
+  /** Its job has woken. */
+  resume(): void {
+    this.#isKept = false
     this.#onGoingOn = undefined
     this.#steps?.resume()
-    this.#door.onWake?.()
+  }
+
+  /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */
+  noteActivity(error?: unknown): void {
+    const callback = this.#onGoingOn
+    // A handler that awaits a wait and its signal together ends at each sleep.
+    const isAborted = this.#isUnwinding || [error, Object(error).cause].some(isSleep)
+    this.#onGoingOn = undefined
+    if (!(isAborted && this.#steps?.isAwaiting)) callback?.()
+    if (this.#isKept) this.drop()
   }
 
   async #work(): Promise<Uint8Array> {
-    const { handler, decode, contract } = this.#terms
-    if (this.#host.lease.journal?.length) await this.#openReplay().load()
+    const { handler, contract } = this.#terms
+    const loading = this.#host.load()
+    if (loading !== undefined) await loading
     if (this.#aborted !== undefined) throw this.#aborted.reason
     const job = this.#describe()
     if (contract !== undefined)
       Object.assign(job, { input: await parsedBy(contract, ['input', job.input], refusal) })
-    const returned = await (decode ? handler(job, this.#door) : handler(job))
+    const returned = await handler(job)
     const value = isParts(returned) ? await streamParts(returned, this.#sink()) : returned
     this.#return()
     if (this.#steps !== undefined) await this.#steps.finish()
-    if (this.#replay !== undefined && !this.isAborted && !this.#steps?.isRetrying)
-      await this.#replay.checkEnd()
+    const checking = this.isAborted || this.#steps?.isRetrying ? undefined : this.#host.checkEnd?.()
+    if (checking !== undefined) await checking
     let result = encodeOrRefuse('result', value)
     if (contract !== undefined && !this.#steps?.isRetrying)
       result = await declaredBy(contract, ['output', result], refusal)
@@ -183,28 +184,18 @@ export class HandlerRun {
     return result
   }
 
-  /** A handler that goes on by itself during a sleep has awaited something that the journal does not have. */
-  #act(error?: unknown): void {
-    const callback = this.#onGoingOn
-    // A handler that awaits a wait and its signal together ends at each sleep.
-    const isAborted = this.#isUnwinding || [error, Object(error).cause].some(isSleep)
-    this.#onGoingOn = undefined
-    if (!(isAborted && this.#steps?.isAwaiting)) callback?.()
-    if (this.#asleep !== undefined) this.drop()
-  }
-
   #return(error?: unknown): void {
-    this.#act(error)
+    this.noteActivity(error)
     this.#hasReturned = true
   }
 
   #describe(): RunningJob {
-    const { id, from, submitter, input, checkpoint } = this.#host.lease
+    const { id, from, submitter, input, checkpoint } = this.#host.job
     const { decode = decodeValue, queue } = this.#terms
     const { step, sleep, receive, child, retryAfter } = stepMethods(() => this.#openSteps())
-    const current = (): HandlerHost => {
+    const current = (): JobFacts => {
       this.#hasReadAttempt ||= currentStep.getStore() === undefined
-      return this.#host
+      return this.#host.job
     }
     const traceOf = () => this.#host.trace
     const signalOf = () => this.#signal
@@ -214,10 +205,10 @@ export class HandlerRun {
       from,
       submitter,
       get attempt() {
-        return current().lease.attempt
+        return current().attempt
       },
       get fence() {
-        return current().lease.fence
+        return current().fence
       },
       get trace() {
         return traceOf()
@@ -258,16 +249,13 @@ export class HandlerRun {
 
   #save(value: unknown): Promise<void> {
     // A timer beside a wait may save checkpoints, so this does not wake the job.
-    if (this.#asleep !== undefined) this.drop()
-    const { lease, reports } = this.#host
-    void this.#replay?.storeCaught()
-    if (!this.isAborted && !this.#hasEnded) this.#replayOf().noteCheckpoint()
-    const saving = (async () => await reports.save(encodeValue('checkpoint', value)))()
+    if (this.#isKept) this.drop()
+    const saving = (async () => await this.#host.save(encodeValue('checkpoint', value)))()
     // A handler may leave the promise alone. The loss of its lease must not end the process then.
     saving.catch((error: unknown) => {
       if (hasCode(error, 'JOB_INPUT'))
         this.#terms.logger.log('warn', 'job-checkpoint-refused', {
-          job: lease.id,
+          job: this.#host.job.id,
           reason: error.message,
         })
     })
@@ -279,34 +267,19 @@ export class HandlerRun {
     return {
       clock: this.#terms.clock,
       isStopped: () => {
-        this.#act()
+        this.noteActivity()
         return this.isAborted
       },
-      add: (part) => {
-        const { reports } = this.#host
-        this.#replay?.output.catchUp()
-        reports.add(encodeOrRefuse('part', part))
-        return reports.isFull ? reports.room() : undefined
-      },
+      add: (part) => this.#host.add(encodeOrRefuse('part', part)),
       paused: (wait) => this.#steps?.hold(wait),
     }
   }
 
-  #openReplay(): Replay {
-    this.#act()
-    return this.#replayOf()
-  }
-
-  #replayOf(): Replay {
-    this.#replay ??= new Replay(this.#terms, this.#host)
-    return this.#replay
-  }
-
   #openSteps(): HandlerSteps {
-    const replay = this.#openReplay()
+    this.noteActivity()
     this.#steps ??= new HandlerSteps({
-      id: this.#host.lease.id,
-      replay,
+      id: this.#host.job.id,
+      replay: this.#host.replay(),
       clock: this.#terms.clock,
       tracer: this.#terms.tracer,
       trace: () => this.#host.trace,
@@ -323,7 +296,7 @@ export class HandlerRun {
     })
     const { logger, queue } = this.#terms
     if (this.#hasEnded && !this.isAborted)
-      logger.log('warn', 'job-call-after-end', { queue, job: this.#host.lease.id })
+      logger.log('warn', 'job-call-after-end', { queue, job: this.#host.job.id })
     if (this.#aborted !== undefined || this.#hasEnded) this.#steps.stop(this.#aborted?.reason)
     return this.#steps
   }
@@ -333,7 +306,7 @@ function isSleep(error: unknown): boolean {
   return hasCode(error, 'JOB_ASLEEP')
 }
 
-export function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
+function encodeOrRefuse(kind: ValueKind, value: unknown): Uint8Array {
   return refusing(() => encodeValue(kind, value))
 }
 

@@ -2,12 +2,12 @@
 
 import type { Clock, Timer } from '@myelin/base'
 import type { Lease } from './backend.ts'
-import type { HandlerRun } from './handler-run.ts'
+import type { LeasedRun } from './leased-run.ts'
 import { keptBytesMax, keptRunsMax } from './limits.ts'
 import { SleepDelays } from './sleep-delays.ts'
 
 interface Kept {
-  readonly run: HandlerRun
+  readonly run: LeasedRun
   readonly bytes: number
   readonly timer: Timer
   /** Resolves with whether the backend has stored the sleep, and all before it. */
@@ -30,17 +30,17 @@ export class KeptRuns {
     this.#keepMs = keepMs
   }
 
-  add(lease: Named, run: HandlerRun, isStored: Promise<boolean>): void {
-    if (this.#keepMs === 0) return void run.drop()
+  add(lease: Named, run: LeasedRun, isStored: Promise<boolean>): void {
+    if (this.#keepMs === 0) return void run.handler.drop()
     const key = keyOf(lease)
-    this.#remove(key)?.run.drop()
-    const timer = this.#clock.setTimer(this.#keepMs, () => this.#remove(key)?.run.drop())
+    this.#remove(key)?.run.handler.drop()
+    const timer = this.#clock.setTimer(this.#keepMs, () => this.#remove(key)?.run.handler.drop())
     this.#runs.set(key, { run, bytes: run.bytes, timer, isStored })
     this.#bytes += run.bytes
     run.keep()
     for (const oldest of this.#runs.keys()) {
       if (this.#runs.size <= keptRunsMax && this.#bytes <= keptBytesMax) break
-      this.#remove(oldest)?.run.drop()
+      this.#remove(oldest)?.run.handler.drop()
     }
   }
 
@@ -51,7 +51,7 @@ export class KeptRuns {
 
   close(): void {
     this.#keepMs = 0
-    for (const key of this.#runs.keys()) this.#remove(key)?.run.drop()
+    for (const key of this.#runs.keys()) this.#remove(key)?.run.handler.drop()
   }
 
   #remove(key: string): Kept | undefined {

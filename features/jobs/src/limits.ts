@@ -72,6 +72,8 @@ export const stepNameBytesMax = 128
 export const stepsMax = 10_000
 /** Bytes of a step's result with its parts, and what each part counts beside its value. */
 export const stepBytesMax = 8 * mib
+/** A program gets the stored calls of a job in pages of this size, unless one result is larger. */
+export const storedPageBytes = mib
 export const stepPartBytes = 12
 /** The messages to one job, and the bytes of each. */
 export const messagesMax = 1000

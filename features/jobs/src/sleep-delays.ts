@@ -2,17 +2,16 @@
 // journal does not have. A worker wakes such a job, and from then on stays awake for that long before it sleeps.
 
 import { type Clock, describeError, type Logger } from '@myelin/base'
-import type { Lease } from './backend.ts'
 import { isPassing } from './holds.ts'
 import { sleepDelaysMax, sleepSlackMs, wakeTriesMax } from './limits.ts'
 import { pause } from './retrier.ts'
 
 export interface EarlySleep {
-  readonly lease: Lease
+  readonly id: string
+  /** Ends the sleep once it is stored. False if the job does not sleep. */
+  wake(): Promise<boolean>
   /** How long after its beginning the handler has gone on. */
   readonly sleptMs: number
-  /** Resolves with whether the backend has stored it. */
-  readonly isStored: Promise<boolean>
   /** Such a job tries again by itself, so it may have had other runs since. */
   readonly isMisfit: boolean
   readonly logger: Logger
@@ -32,22 +31,22 @@ export class SleepDelays {
   }
 
   /** Never rejects. */
-  async wake({ lease, sleptMs, isStored, isMisfit, logger }: EarlySleep): Promise<void> {
-    const beforeMs = this.of(lease.id)
+  async wake({ id, wake, sleptMs, isMisfit, logger }: EarlySleep): Promise<void> {
+    const beforeMs = this.of(id)
     const tookMs = beforeMs + sleptMs
-    this.#set(lease.id, tookMs + Math.min(Math.max(tookMs, sleepSlackMs.min), sleepSlackMs.max))
+    this.#set(id, tookMs + Math.min(Math.max(tookMs, sleepSlackMs.min), sleepSlackMs.max))
     try {
-      const isWoken = (await isStored) && (await this.#insist(lease))
-      if (!isWoken && !isMisfit) this.#set(lease.id, beforeMs)
+      const isWoken = await this.#insist(wake)
+      if (!isWoken && !isMisfit) this.#set(id, beforeMs)
     } catch (error) {
-      logger.log('warn', 'job-not-woken', { job: lease.id, reason: describeError(error) })
+      logger.log('warn', 'job-not-woken', { job: id, reason: describeError(error) })
     }
   }
 
-  async #insist({ id, fence, wake }: Lease): Promise<boolean> {
+  async #insist(wake: EarlySleep['wake']): Promise<boolean> {
     for (let round = 1; ; round += 1)
       try {
-        return (await wake?.({ id, fence })) === true
+        return await wake()
       } catch (error) {
         if (!isPassing(error) || round === wakeTriesMax) throw error
         await pause(this.#clock, round)

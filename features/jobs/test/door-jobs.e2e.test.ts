@@ -58,7 +58,7 @@ const text = (value: string) =>
 test('the reference lists each method, which a limited program cannot call', async () => {
   const read = (name: string) =>
     readFileSync(new URL(`../../../docs/reference/${name}`, import.meta.url), 'utf8')
-  const pages = read('sdk-methods.md') + read('jobs.md').split('## At the door')[1]
+  const pages = read('sdk-methods.md')
   await using world = await openDoorWorld()
   const limited = await world.program({ types: ['*'] })
   for (const name of methods) {
@@ -99,27 +99,27 @@ test('a program yields parts, saves a checkpoint, fails and goes on from there',
   assert.equal((await program.call('job-queues', {})).queues[0].done, 1)
 })
 
-test('a program without isLive gets no new step while its code does not fit', async () => {
+test('a program that would take an open step for one to run is refused at its first step', async () => {
   await using world = await openDoorWorld()
   const program = sorting(await world.program())
   const work = await program.work()
-  const { id } = await program.call('job-submit', { queue: 'q', backoffMs: 0 })
-  const step = (run: number, action: string, name: string) =>
-    program.call('job-step', { run, action, name })
-  const first = await work.next()
-  assert.deepEqual(await step(first.run, 'begin', 'pay'), {})
-  await step(first.run, 'finish', 'pay')
-  await program.call('job-finish', { run: first.run, error: 'a crash' })
+  await program.call('job-submit', { queue: 'q' })
+  const begin = { run: (await work.next()).run, action: 'begin' }
+  assert.equal((await program.call('job-step', { ...begin, name: 'a', isLive: true })).attempt, 1)
+  await assert.rejects(program.call('job-step', { ...begin, name: 'b' }), {
+    code: 'JOB_PROTOCOL',
+    message: /upgrade/,
+  })
+})
 
-  const second = await work.next()
-  const early = step(second.run, 'begin', 'ship')
-  assert.equal((await step(second.run, 'begin', 'pay')).order, 1)
-  assert.deepEqual(await early, {})
-  await program.call('job-finish', { run: second.run, error: 'a crash' })
-
-  await assert.rejects(step((await work.next()).run, 'begin', 'charge'), { code: 'JOB_ASLEEP' })
-  const errorOf = async () => (await program.call('job-status', { id })).error
-  await eventually(async () => /its code has changed/.test(await errorOf()))
+test('a program cannot say that it has replayed a call without a stored outcome', async () => {
+  await using world = await openDoorWorld()
+  const program = sorting(await world.program())
+  const work = await program.work({ stepsVersion: 2 })
+  const job = await world.host.jobs.submit('q')
+  const replayed = { run: (await work.next()).run, action: 'replayed', names: ['pay'] }
+  await assert.rejects(program.call('job-step', replayed), { code: 'JOB_INPUT' })
+  await assert.rejects(job.result(), { code: 'JOB_DEAD', message: /"pay" is no finished step/ })
 })
 
 test('floats of a program stay floats, and are numbers for TypeScript', async () => {
@@ -213,19 +213,21 @@ test('a program that shares its agent names no broker', async () => {
   assert.equal(await attempt(client, calling('job-submit', { ...asked, at: 'alice' })), 'ok')
 })
 
-test('a job is not done if a report of its attached worker is missing or malformed', async () => {
+test('an attached worker of 0.4.0 is refused with a code that it does not fall back from', async () => {
+  await using world = await openDoorWorld()
+  await assert.rejects(sorting(await world.program()).work({ replays: true }), {
+    code: 'JOB_INPUT',
+    message: /upgrade the package/,
+  })
+})
+
+test('a job is not done if the exact result of its worker is malformed', async () => {
   await using world = await openDoorWorld()
   const program = sorting(await world.program())
-  const work = await program.work({ replays: true })
-  const faults = [
-    [{ serial: 2, end: { result: { $bytes: 'AQ==' } } }, /a report of its program is missing/],
-    [{ serial: 1, end: { result: { $bytes: 'kg==' } } }, /the result cannot be stored/],
-  ] as const
-  for (const [report, message] of faults) {
-    const job = await world.host.jobs.submit('q', 0, { attempts: 1 })
-    let news = await work.next()
-    while (news.kind !== 'lease') news = await work.next()
-    await assert.rejects(program.call('job-report', { run: news.run, ...report }), { message })
-    await assert.rejects(job.result(), { code: 'JOB_DEAD', message })
-  }
+  const work = await program.work({ isExact: true })
+  const job = await world.host.jobs.submit('q')
+  const end = { run: (await work.next()).run, result: { $bytes: 'kg==' }, isExact: true }
+  const message = /the result cannot be stored/
+  await assert.rejects(program.call('job-finish', end), { message })
+  await assert.rejects(job.result(), { code: 'JOB_DEAD', message })
 })

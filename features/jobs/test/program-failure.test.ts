@@ -12,8 +12,29 @@ test('a failure has the stack of its program, and never that of the agent', asyn
       [failureText('no key', 'line 7'), 'line 7'],
       ['no key', undefined],
     ] as const) {
-      const run = new ProgramRun({} as RunningJob, { replay: assert.fail }, assert.fail)
+      const run = new ProgramRun(
+        {} as RunningJob,
+        { isReplay: false, replay: assert.fail },
+        {} as never,
+      )
       void run.finish({ run: 1, error, isFinal }, undefined)
       await assert.rejects(run.handle().next(), { message: 'no key', stack })
     }
+})
+
+test('a call that an abort has overtaken does not act, and leaves no unhandled rejection', async () => {
+  let saves = 0
+  const save = () => Promise.reject(new Error(`save ${++saves}`))
+  const run = new ProgramRun(
+    { save } as never,
+    { isReplay: false, replay: assert.fail },
+    {} as never,
+  )
+  const saving = run.save(undefined)
+  const handling = run.handle().next()
+  run.abort(new Error('lost'))
+  run.leave()
+  await assert.rejects(saving, { message: 'lost' })
+  await assert.rejects(handling, { message: 'lost' })
+  assert.equal(saves, 0)
 })

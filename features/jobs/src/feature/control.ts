@@ -27,11 +27,9 @@ import { changeAll } from './change-all.ts'
 import { lending } from './lending.ts'
 import { isBrokerAddress } from './names.ts'
 import type { ProgramRun } from './program-run.ts'
-import { takeStep } from './program-steps.ts'
 import { exactValues, fromProgram, lazyValue, toProgram } from './program-values.ts'
 import { type ProgramCall, ProgramWorker, programOf } from './program-worker.ts'
 import { type AboutJob, type Awaiting, jobMethods } from './protocol.ts'
-import type { RelayedAttempt } from './relayed-attempt.ts'
 
 type Call = ProgramCall & { readonly slot: { open(): Promise<Jobs> } }
 
@@ -118,30 +116,43 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await job.delete({ timeoutMs: options.timeoutMs, signal: call.signal })
     return { deleted: 1 }
   },
-  'job-work': async ({ queue, isExact: __, replays = false, replayOf, ...sent }, call) => {
+  'job-work': async ({ queue, isExact: __, replays, replayOf, stepsVersion, ...sent }, call) => {
+    // After `NODE_DOOR`, such a program would take jobs, and fail those that have steps.
+    if (replays)
+      throw jobError(
+        'JOB_INPUT',
+        'this worker has Myelin 0.4.0, and its agent a later one; upgrade the package myelin of this program',
+      )
     const { onChangedCode: _changed, legacySteps: _legacy, ...given } = sent
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
     const { leaseMs, signal: _, ...options } = permitted(given, call)
     const trial = replayOf === undefined ? undefined : new Trial(queue, replayOf)
-    const terms = { queue, options: trial ? Trial.options : options, leaseMs, replays, trial }
+    const hasStepsVersion = stepsVersion !== undefined
+    const terms = {
+      queue,
+      options: trial ? Trial.options : options,
+      leaseMs,
+      hasStepsVersion,
+      trial,
+    }
     return await new ProgramWorker(await call.slot.open(), call, terms).open()
   },
   'job-yield': async ({ run, parts, step }, call) => {
     const packed = parts.map((_, at) => call.values.packed('parts', at))
     if (step === undefined) await runOf(run, call).add(packed)
+    // All are added at once, so that no later call overtakes one.
     else
-      await runOf(run, call).replay(async (replay) => {
-        for (const part of packed) await replay.steps.add(step, lazyValue('part', part))
-      })
+      await runOf(run, call).replay((replay) =>
+        Promise.all(packed.map((part) => replay.steps.add(step, lazyValue('part', part)))),
+      )
     return {}
   },
   'job-save': async ({ run }, call) => {
     await runOf(run, call).save(call.values.packed('checkpoint'))
     return {}
   },
-  'job-step': (asked, call) =>
-    runOf(asked.run, call).replay((replay) => takeStep(replay, asked, call.values), asked),
+  'job-step': (asked, call) => runOf(asked.run, call).step(asked, call.values),
   'job-finish': async (asked, call) => {
     if (asked.error === undefined ? asked.isFinal === true : (asked.result ?? null) !== null)
       throw jobError('JOB_INPUT', 'pass a "result", or an "error" with or without "isFinal"')
@@ -150,11 +161,6 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     await run.finish(asked, call.values.packed('result'))
     return {}
   },
-  'job-report': async (report, call) => {
-    await relayOf(report.run, call).report(report)
-    return {}
-  },
-  'job-lease': (query, call) => relayOf(query.run, call).ask(query, call.signal),
   'job-wake': async ({ worker, from, ...hold }, call) => ({
     isWoken: await workerOf(worker, call).wake(from, hold),
   }),
@@ -232,14 +238,8 @@ async function ask(method: 'status' | 'cancel', asked: AboutJob, call: Call): Pr
 }
 
 function runOf(number: number, call: Call): ProgramRun {
-  return programOf(call).runs.get(number) ?? refuseRun(number)
-}
-
-function relayOf(number: number, call: Call): RelayedAttempt {
-  return programOf(call).relays.get(number) ?? refuseRun(number)
-}
-
-function refuseRun(number: number): never {
+  const run = programOf(call).runs.get(number)
+  if (run !== undefined) return run
   throw jobError('JOB_LOST', `this connection has no run ${number}, or has finished it`)
 }
 

@@ -1,12 +1,15 @@
 // One attempt whose handler is a program at the door. Its calls take effect in their order.
 
+import type { CallValues } from '@myelin/feature'
+import { jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
-import type { Door } from '../handler-run.ts'
+import type { Door } from '../leased-run.ts'
 import type { Replay } from '../steps/replay.ts'
 import type { ValueKind } from '../values.ts'
 import { programFailure } from './program-failure.ts'
+import { takeStep } from './program-steps.ts'
 import { fromProgram } from './program-values.ts'
-import type { Finishing, StepCall } from './worker-protocol.ts'
+import type { Finishing, StepAnswer, StepCall } from './worker-protocol.ts'
 
 interface Call {
   readonly parts: readonly unknown[]
@@ -15,12 +18,18 @@ interface Call {
   readonly act?: () => Promise<void>
 }
 
+interface RunTerms {
+  /** Whether its worker has passed `stepsVersion`. */
+  readonly hasStepsVersion: boolean
+  sendNews(): void
+}
+
 type Ending = { readonly result: unknown } | { readonly error: unknown }
 
 export class ProgramRun {
   readonly #job: RunningJob
   readonly #door: Door
-  readonly #tellNews: () => void
+  readonly #terms: RunTerms
   readonly #calls: Call[] = []
   readonly #finished = Promise.withResolvers<void>()
   readonly #over = Promise.withResolvers<void>()
@@ -28,11 +37,13 @@ export class ProgramRun {
   /** Why no more parts or checkpoints are taken. */
   #failure: { readonly reason: unknown } | undefined
   #refusal: Error | undefined
+  /** Whether the program has got `news` since its last `due`. */
+  #hasNews = false
   #wake: (() => void) | undefined
 
-  constructor(job: RunningJob, door: Door, tellNews: () => void) {
+  constructor(job: RunningJob, door: Door, terms: RunTerms) {
     this.#door = door
-    this.#tellNews = tellNews
+    this.#terms = terms
     this.#job = job
   }
 
@@ -43,8 +54,8 @@ export class ProgramRun {
         const call = this.#calls[0]
         if (call !== undefined) {
           yield* call.parts
-          this.#calls.shift()
-          call.taken.resolve(call.act?.())
+          // An abort meanwhile has rejected it, and nothing would handle a failure of `act`.
+          if (this.#calls.shift() === call) call.taken.resolve(call.act?.())
         } else if (this.#ending !== undefined) break
         else await new Promise<void>((resolve) => (this.#wake = resolve))
       }
@@ -69,17 +80,31 @@ export class ProgramRun {
     return this.#push({ parts: [], act: () => this.#job.save(checkpoint) })
   }
 
+  step(asked: StepCall, values: CallValues): Promise<StepAnswer> {
+    return this.replay(async (replay) => {
+      // Such a program would take an open step for one that has to run.
+      if (asked.action === 'begin' && !asked.isLive && !this.#terms.hasStepsVersion)
+        throw jobError(
+          'JOB_PROTOCOL',
+          'this worker calls steps without isLive; upgrade it to version 2 of the protocol for steps',
+        )
+      if (asked.action === 'due') this.#hasNews = false
+      const answer = await takeStep(replay, asked, values)
+      return this.#hasNews ? { ...answer, hasNews: true } : answer
+    })
+  }
+
   /** Uses the steps of the job, after the parts so far. A failure ends the attempt. */
-  async replay<Answer>(
-    use: (replay: Replay) => Promise<Answer>,
-    { isLive }: Pick<StepCall, 'isLive'> = {},
-  ): Promise<Answer> {
+  async replay<Answer>(use: (replay: Replay) => Promise<Answer>): Promise<Answer> {
     let answer: Answer | undefined
     const act = async (): Promise<void> => {
       const replay = this.#door.replay()
       // That has dropped a run that was asleep, so no step of it may begin.
       if (this.#failure !== undefined) throw this.#failure.reason
-      if (isLive) replay.onNews ??= this.#tellNews
+      replay.onNews ??= () => {
+        this.#hasNews = true
+        this.#terms.sendNews()
+      }
       try {
         answer = await use(replay)
       } catch (error) {
@@ -92,7 +117,11 @@ export class ProgramRun {
   }
 
   /** Resolves when the attempt has the ending, and all parts before it. */
-  async finish({ error, isFinal }: Finishing, packed: Uint8Array | undefined): Promise<void> {
+  async finish(
+    { error, isFinal, failedCalls }: Finishing,
+    packed: Uint8Array | undefined,
+  ): Promise<void> {
+    this.#door.failedCalls = failedCalls
     try {
       if (error === undefined) this.#ending = { result: this.#orRefuse('result', packed) }
       else this.#ending = { error: programFailure(error, isFinal === true) }

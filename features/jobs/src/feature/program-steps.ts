@@ -4,12 +4,13 @@ import type { CallValues } from '@myelin/feature'
 import { jobError } from '../errors.ts'
 import { reasonOf, redactedReasonOf } from '../handler-errors.ts'
 import { childTermsOf } from '../job-order.ts'
+import { storedPageBytes } from '../limits.ts'
 import { abandonmentOf, type Decision, type Replay } from '../steps/replay.ts'
 import type { StepFailure } from '../steps/step-calls.ts'
 import { causeFrom } from '../steps/step-errors.ts'
 import { programFailure } from './program-failure.ts'
 import { fromProgram, lazyValue, toProgram } from './program-values.ts'
-import type { StepAnswer, StepCall } from './worker-protocol.ts'
+import type { StepAnswer, StepCall, StoredCall } from './worker-protocol.ts'
 
 type Action = (
   replay: Replay,
@@ -17,9 +18,8 @@ type Action = (
   packed: Uint8Array | undefined,
 ) => Promise<Decision | undefined> | undefined
 
-const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
-  begin: (replay, { name = '', options, isLive = false }) =>
-    replay.begin(name, options, { canWait: isLive }),
+const actions: Readonly<Record<Exclude<StepCall['action'], 'due' | 'stored'>, Action>> = {
+  begin: (replay, { name = '', options }) => replay.begin(name, options),
   finish: (replay, asked, packed) =>
     replay.finish(
       asked.name ?? '',
@@ -47,6 +47,10 @@ const actions: Readonly<Record<Exclude<StepCall['action'], 'due'>, Action>> = {
   suspend: (replay, { isResumable = false }) => void replay.suspend({ isResumable }),
   retry: (replay, { delayMs = Number.NaN, isOfSteps = false, isResumable = false }) =>
     void replay.retryAfter(delayMs, { isOfSteps, isResumable }),
+  replayed: (replay, { names = [] }) =>
+    Promise.all(names.map((name) => replay.noteReplayed(name))).then(() => undefined),
+  fail: (replay, { error = '', isFinal }) =>
+    void replay.fail(isFinal ? jobError('JOB_INPUT', reasonOf(error)) : new Error(reasonOf(error))),
 }
 
 export async function takeStep(
@@ -54,18 +58,43 @@ export async function takeStep(
   asked: StepCall,
   values: CallValues,
 ): Promise<StepAnswer> {
-  const { action, name = '', isLive } = asked
+  const { action, name = '' } = asked
+  if (action === 'stored') return storedPage(replay, asked.cursor ?? 0, values)
   if (action === 'due') {
     replay.stayAwake()
     return { due: replay.due(), isCancelled: replay.isCancelled }
   }
-  const decision = await actions[action](replay, asked, values.packed('value'))
-  if (decision === undefined || (typeof decision === 'string' && !isLive)) return {}
+  const isFailure = action === 'finish' && asked.error !== undefined
+  const decision = await actions[action](
+    replay,
+    asked,
+    isFailure ? undefined : values.packed('value'),
+  )
+  if (decision === undefined) return {}
   const { index: unreachedIndex, graceMs } = replay.unreached ?? {}
   const answer = answerTo(decision, { replay, name, values })
   return unreachedIndex === undefined
     ? answer
     : { ...answer, index: replay.indexOf(name), unreachedIndex, graceMs }
+}
+
+function storedPage(replay: Replay, cursor: number, values: CallValues): StepAnswer {
+  const left = replay.earlierCalls().slice(cursor)
+  const calls: StoredCall[] = []
+  let bytes = 0
+  for (const { name, firstIndex, outcome } of left) {
+    bytes += name.length + (outcome?.value.length ?? 0)
+    if (bytes > storedPageBytes && calls.length > 0) break
+    const answer = outcome && {
+      kind: outcome.call as StoredCall['kind'],
+      order: outcome.order,
+      value: toProgram(values, 'step result', outcome.value),
+    }
+    calls.push({ name, firstIndex, index: replay.indexOf(name), ...answer })
+  }
+  const { isCancelled, lastOrder, unreached } = replay
+  const next = calls.length < left.length ? cursor + calls.length : undefined
+  return { calls, cursor: next, isCancelled, lastOrder, graceMs: unreached?.graceMs }
 }
 
 function answerTo(

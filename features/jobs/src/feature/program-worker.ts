@@ -1,12 +1,11 @@
 // A worker whose handler is a program at the door, or the command `myelin work`.
 
-import type { Timer } from '@myelin/base'
+import { readReason, type Timer } from '@myelin/base'
 import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
-import type { RelayHost } from '../attempt-relay.ts'
 import type { Lease } from '../backend.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
-import type { Door } from '../handler-run.ts'
+import type { Door } from '../leased-run.ts'
 import { drainMsDefault } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Hold } from '../rpc/records.ts'
@@ -17,8 +16,7 @@ import type { JobsHost } from './host.ts'
 import { stackSeparator } from './program-failure.ts'
 import { ProgramRun } from './program-run.ts'
 import { toProgram } from './program-values.ts'
-import { RelayedAttempt } from './relayed-attempt.ts'
-import type { WorkNews } from './worker-protocol.ts'
+import { stepsVersion, type WorkNews } from './worker-protocol.ts'
 import type { StartedWorker } from './workers.ts'
 
 export type ProgramCall = CallBasics & { readonly host: JobsHost }
@@ -27,8 +25,7 @@ interface Terms {
   readonly queue: string
   readonly options: WorkOptions
   readonly leaseMs: number | undefined
-  /** Whether the program replays steps itself, over the lease of each attempt. */
-  readonly replays: boolean
+  readonly hasStepsVersion: boolean
   /** Set if the worker only replays an exported job. */
   readonly trial: Trial | undefined
 }
@@ -40,7 +37,6 @@ const looksPerLease = 4
 export const programOf = perConnection(() => ({
   workers: new Map<number, ProgramWorker>(),
   runs: new Map<number, ProgramRun>(),
-  relays: new Map<number, RelayedAttempt>(),
 }))
 
 /** It begins at random, so that a number from before a restart names nothing after it. */
@@ -60,9 +56,11 @@ export class ProgramWorker {
   readonly #number: number
   readonly #news: WorkNews[] = []
   /** The runs that the program has not finished, each with the way to abort it. */
-  readonly #runs = new Map<ProgramRun | RelayedAttempt, (reason: JobError) => void>()
+  readonly #runs = new Map<ProgramRun, (reason: JobError) => void>()
   /** How to wake the jobs that have come from each agent. */
   readonly #wakes = new Map<string, Lease['wake']>()
+  /** The sleeps that their backends have yet to store, by the ids of their jobs. */
+  readonly #storing = new Map<string, Promise<boolean>>()
   /** Undefined while the program is silent. */
   #started: Promise<StartedWorker> | undefined
   #timer: Timer | undefined
@@ -104,6 +102,7 @@ export class ProgramWorker {
   }
 
   async wake(from: string, hold: Hold): Promise<boolean> {
+    await this.#storing.get(hold.id)
     return (await this.#wakes.get(from)?.(hold)) === true
   }
 
@@ -114,7 +113,7 @@ export class ProgramWorker {
   }
 
   #start(): Promise<StartedWorker> {
-    const { queue, options, replays, trial } = this.#terms
+    const { queue, options, trial } = this.#terms
     const started = this.#jobs.startWorker(
       queue,
       (job, door) => this.#handle(job, door as Door),
@@ -124,7 +123,6 @@ export class ProgramWorker {
         program: this.#own,
         trial,
         decode: (kind: ValueKind, bytes) => toProgram(this.#call.values, kind, bytes),
-        relay: replays ? (host) => this.#relay(host) : undefined,
         ended: () => {
           if (this.#started === started && !this.#isClosing)
             this.#stop({ failure: closed('agent') })
@@ -140,13 +138,23 @@ export class ProgramWorker {
     const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
     const terms = {
       stackSeparator,
+      stepsVersion,
+      isReplay: door.isReplay,
+      // Programs for 0.4.0 look for these.
       canBeLive: true,
-      // Python of 0.4.0 looks for these two.
       canBlock: true,
       takesTrace: true,
     }
     const number = nextNumber(this.#call.host)
-    const run = new ProgramRun(job, door, () => this.#say({ kind: 'news', run: number }))
+    const run = new ProgramRun(job, door, {
+      hasStepsVersion: this.#terms.hasStepsVersion,
+      sendNews: () => this.#say({ kind: 'news', run: number }),
+    })
+    door.onSuspend = ({ wake }, isStored) => {
+      this.#wakes.set(from, wake)
+      this.#storing.set(id, isStored)
+      void isStored.then(() => this.#storing.get(id) === isStored && this.#storing.delete(id))
+    }
     door.onSleep = () => this.#say({ kind: 'asleep', run: number })
     door.onWake = () =>
       this.#say({
@@ -159,8 +167,9 @@ export class ProgramWorker {
     let isAborted = false
     const abort = (reason: JobError) => {
       run.abort(reason)
+      const { code, message } = reason
       if (!isAborted && this.#own.runs.has(number))
-        this.#say({ kind: 'abort', run: number, code: reason.code, message: reason.message })
+        this.#say({ kind: 'abort', run: number, code, message, ...readReason(reason) })
       isAborted = true
     }
     signal.addEventListener('abort', () => {
@@ -175,27 +184,6 @@ export class ProgramWorker {
     } finally {
       this.#runs.delete(run)
     }
-  }
-
-  #relay(host: RelayHost): RelayedAttempt {
-    const { clock } = this.#call.host
-    const run = nextNumber(this.#call.host)
-    const relay = new RelayedAttempt(host, {
-      withdrawn: () => this.#say({ kind: 'closing', run }),
-      aborted: ({ code, message }, outcome) => {
-        this.#say({ kind: 'abort', run, code, message, outcome })
-        if (this.#call.signal.aborted) relay.leave()
-      },
-      ended: () => {
-        this.#runs.delete(relay)
-        this.#own.relays.delete(run)
-      },
-    })
-    this.#runs.set(relay, (reason) => relay.abort(reason))
-    this.#own.relays.set(run, relay)
-    this.#wakes.set(host.lease.from, host.lease.wake)
-    this.#say({ kind: 'lease', run, ...relay.describe(clock.monotonicMs()) })
-    return relay
   }
 
   async *#tell(): AsyncGenerator<WorkNews> {

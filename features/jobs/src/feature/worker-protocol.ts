@@ -1,5 +1,6 @@
-// The methods by which a program in another process works on a queue (docs/reference/jobs.md). Pure.
+// The methods by which a program in another process works on a queue (docs/reference/sdk-steps.md). Pure.
 
+import type { ErrorReason } from '@myelin/base'
 import {
   about,
   anyText,
@@ -27,11 +28,9 @@ import {
   option,
   shortText,
 } from '@myelin/feature/methods'
-import type { Outcome } from '../backend.ts'
 import type { JobSteps, RunningJob } from '../handler.ts'
-import { yieldedPartsMax } from '../limits.ts'
-import { queueRule, span, traceRule, type WorkOptions, workRules } from '../options.ts'
-import { type RelayedLease, relayMethods } from './relay-protocol.ts'
+import { stepsMax, yieldedPartsMax } from '../limits.ts'
+import { idRule, queueRule, span, traceRule, type WorkOptions, workRules } from '../options.ts'
 
 type OptionChecks<Options> = {
   readonly [Name in Exclude<keyof Options, 'signal'>]: Optional<Exclude<Options[Name], undefined>>
@@ -44,6 +43,9 @@ export function optionsOf<Options>({ signal: _, ...rules }: Fields): OptionCheck
 
 /** Only the attached client sets it: each value is then bytes in its stored form. */
 export const isExact = internal(option)
+
+/** Counts the changes of `job-step` that a program can rely on. Myelin 0.4.0 has 1. */
+export const stepsVersion = 2
 
 const yesOrNo = optional(expecting('true or false', flag), false)
 const { name, value, options, time } = deferred({
@@ -59,7 +61,13 @@ const ending = {
   error: optional(anyText),
   isFinal: about('True if no further attempt can succeed.', yesOrNo),
 }
-const finishing = { ...ending, result: value, isExact }
+const names = optional(listOf(anyText, stepsMax))
+const finishing = {
+  ...ending,
+  result: value,
+  failedCalls: about('The steps, waits and children whose failures have led to `error`.', names),
+  isExact,
+}
 
 const stepCall = {
   ...ending,
@@ -77,6 +85,9 @@ const stepCall = {
     'again',
     'postpone',
     'abandon',
+    'stored',
+    'replayed',
+    'fail',
   ),
   name,
   value,
@@ -86,11 +97,31 @@ const stepCall = {
   delayMs: time,
   delivered: optional(count),
   isOfSteps: yesOrNo,
-  isLive: about('True if the program takes `news` and open steps.', yesOrNo),
+  isLive: about(
+    'Stands for `stepsVersion` of `job-work`, which an agent of 0.4.0 refuses.',
+    yesOrNo,
+  ),
   isResumable: about('True if its handler can continue after this sleep.', yesOrNo),
   isLasting: about('True if another attempt of the step would fail in the same way.', yesOrNo),
   untilMs: optional(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER, 'a whole number')),
+  cursor: about('That of the last page of `stored`.', optional(count)),
+  names,
+  isExact,
 }
+
+const storedCall = record(
+  {
+    name: anyText,
+    ...partial({
+      firstIndex: about('It is set if the handler has to make this call.', count),
+      index: about('That of its outcome in the journal.', count),
+      kind: about('It is set if the program may answer the call itself.', oneOf('step', 'sleep')),
+      order: count,
+      value,
+    }),
+  },
+  'JobStoredCall',
+)
 
 const stepAnswer = record(
   partial({
@@ -109,6 +140,10 @@ const stepAnswer = record(
     message: anyText,
     isFinal: flag,
     needsDelivery: flag,
+    hasNews: about('True if there has been `news` since the last `due`.', flag),
+    calls: listOf(storedCall),
+    cursor: about('It is set if `stored` has another page.', count),
+    lastOrder: about('The highest `order` in the journal.', count),
   }),
   'JobStepAnswer',
 )
@@ -116,25 +151,17 @@ const stepAnswer = record(
 export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof JobSteps> {
   readonly kind: 'job'
   readonly run: number
+  readonly isReplay: boolean
 }
 
-export type WorkNews =
-  | { readonly kind: 'ready'; readonly worker: number }
-  | GivenJob
-  | RelayedLease
-  | { readonly kind: 'news' | 'asleep' | 'closing'; readonly run: number }
-  | ({ readonly kind: 'awake'; readonly run: number } & Pick<
-      RunningJob,
-      'attempt' | 'fence' | 'trace'
-    >)
-  | {
-      readonly kind: 'abort'
-      readonly run: number
-      readonly code: string
-      readonly message: string
-      /** For a `lease`: what the agent reports of the attempt, unless it has lost the job. */
-      readonly outcome?: Outcome | undefined
-    }
+export type RunNews = { readonly run: number } & (
+  | { readonly kind: 'news' }
+  | { readonly kind: 'asleep' }
+  | ({ readonly kind: 'awake' } & Pick<RunningJob, 'attempt' | 'fence' | 'trace'>)
+  | ({ readonly kind: 'abort'; readonly code: string; readonly message: string } & ErrorReason)
+)
+
+export type WorkNews = { readonly kind: 'ready'; readonly worker: number } | GivenJob | RunNews
 
 export const workerMethods = {
   'job-work': {
@@ -156,7 +183,11 @@ export const workerMethods = {
         optional(anyText),
       ),
       isExact,
-      /** The program gets a `lease` instead of each `job`, and replays its steps itself. */
+      stepsVersion: about(
+        'Pass 2 if the worker calls `job-step`.',
+        optional(whole(stepsVersion, stepsVersion, `${stepsVersion}`)),
+      ),
+      /** Attached programs of 0.4.0 pass it, and are refused. */
       replays: internal(option),
     },
     yields: objectOf<WorkNews>(),
@@ -206,9 +237,15 @@ export const workerMethods = {
     caller: 'whole',
     params: { worker, drainMs: time },
   },
-  ...relayMethods,
+  'job-wake': {
+    describes: 'Ends the sleep of a job whose handler has gone on by itself.',
+    caller: 'whole',
+    params: { worker, from: agentId, id: idRule, fence: count },
+    result: record({ isWoken: flag }),
+  },
 } as const satisfies MethodDeclarations
 
 export type Finishing = RecordOf<typeof finishing>
 export type StepCall = RecordOf<typeof stepCall>
 export type StepAnswer = Checked<typeof stepAnswer>
+export type StoredCall = Checked<typeof storedCall>

@@ -24,7 +24,7 @@ export interface WorkersParts {
   readonly retrier: Retrier
 }
 
-export interface WorkerHooks extends Pick<AttemptParts, 'decode' | 'relay' | 'contract'> {
+export interface WorkerHooks extends Pick<AttemptParts, 'decode' | 'contract'> {
   /** Stands for the backend. */
   readonly trial?: Pick<QueueBackend, 'serve'> | undefined
   /** Stands for the process in which the handlers run, if that is not the agent's. */
@@ -80,17 +80,7 @@ export class Workers {
   }
 
   start(terms: WorkerTerms): StartedWorker {
-    const {
-      queue,
-      handler,
-      options,
-      backend,
-      searches,
-      decode,
-      relay,
-      ended,
-      program = this,
-    } = terms
+    const { queue, handler, options, backend, searches, decode, ended, program = this } = terms
     if (this.#isClosed) throw closed('agent')
     const { host, tracer, retrier } = this.#parts
     const { attempts, seconds } = metersOf(host)
@@ -106,7 +96,6 @@ export class Workers {
       number,
       tracer,
       decode,
-      relay,
       contract: terms.contract,
       clock: host.clock,
       random: host.random,

@@ -8,10 +8,11 @@ import { AsyncResource } from 'node:async_hooks'
 import type { Clock, Tracer } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import { cancelledJob, hasCode, type JobError, jobError, lostLease } from '../errors.ts'
+import { chainOf } from '../handler-errors.ts'
 import type { StepOptions } from '../options.ts'
 import { decodeValue } from '../values.ts'
 import { ObservedPromise } from './observed-promise.ts'
-import type { Decision, Replay } from './replay.ts'
+import type { Decision, StepReplay } from './replay.ts'
 import { ReplayGrace } from './replay-grace.ts'
 import type { Outcome } from './run-journal.ts'
 import type { StepEnding } from './step-calls.ts'
@@ -32,11 +33,13 @@ interface Call extends PromiseWithResolvers<unknown> {
   wasOpen?: boolean
   /** How its function has last ended in this run. */
   ending?: StepEnding
+  /** What its promise has rejected with. */
+  error?: Error
 }
 
 export interface StepsParts {
   readonly id: string
-  readonly replay: Replay
+  readonly replay: StepReplay
   readonly clock: Clock
   readonly tracer: Tracer
   /** That of the present attempt. */
@@ -53,7 +56,7 @@ export class HandlerSteps {
   /** The number of outcomes that the handler has got. */
   delivered = 0
   readonly #parts: StepsParts
-  readonly #replay: Replay
+  readonly #replay: StepReplay
   readonly #grace: ReplayGrace
   readonly #unsettled = new Set<Call>()
   readonly #failed: Call[] = []
@@ -93,14 +96,14 @@ export class HandlerSteps {
     return this.#call(name, async (call) => {
       if (typeof work !== 'function') throw jobError('JOB_INPUT', 'a step needs a function')
       call.step = { work, options }
-      return await this.#replay.begin(name, options, { canWait: true })
+      return await this.#replay.begin(name, options)
     })
   }
 
   /** With `parse`, the handler gets what that makes of the value. */
   wait(
     name: string,
-    decide: (replay: Replay, trace: string | undefined) => Promise<Decision>,
+    decide: (replay: StepReplay, trace: string | undefined) => Promise<Decision>,
     { parse, isChild }: Pick<Call, 'parse' | 'isChild'> = {},
   ): Promise<unknown> {
     return this.#call(name, (call) => {
@@ -136,9 +139,13 @@ export class HandlerSteps {
   resume(): void {
     this.#isAsleep = false
     this.#retryMs = undefined
-    this.#askAgain()
-    for (const ask of this.#deferred.splice(0)) ask()
-    this.#schedule()
+    this.#askAgain(this.#deferred.splice(0))
+  }
+
+  /** The calls whose errors are this one, or its causes. */
+  callsBehind(thrown: unknown): readonly string[] {
+    const chain = chainOf(thrown)
+    return this.#failed.filter(({ error }) => chain.includes(error)).map(({ name }) => name)
   }
 
   /** Whether the handler awaits a call that has not ended, and does not only listen to it. */
@@ -240,15 +247,22 @@ export class HandlerSteps {
     }
   }
 
-  #askAgain(): void {
+  /** The calls in `later` are made after those that are due. */
+  #askAgain(later: readonly (() => void)[] = []): void {
     this.#hasNews = false
-    for (const name of this.#replay.due()) {
-      const call = this.#open.get(name)
-      if (call === undefined) continue
-      this.#open.delete(name)
-      const asking = this.#replay.again(name).then((decision) => this.#take(call, decision))
-      this.hold(asking.catch(this.#fail))
+    const ask = async (): Promise<void> => {
+      const names = await this.#replay.due()
+      if (this.#stopped !== undefined) return
+      for (const name of names) {
+        const call = this.#open.get(name)
+        if (call === undefined) continue
+        this.#open.delete(name)
+        const asking = this.#replay.again(name).then((decision) => this.#take(call, decision))
+        this.hold(asking.catch(this.#fail))
+      }
+      for (const begin of later) begin()
     }
+    this.hold(ask().catch(this.#fail))
   }
 
   async #run(call: Call): Promise<void> {
@@ -355,7 +369,8 @@ export class HandlerSteps {
     this.#failed.push(call)
     call.promise.whenObserved(() => this.#replay.observe(call.name))
     if (fault.code === 'JOB_CANCELLED' && this.#replay.isCancelled) this.#cancel()
-    call.reject(isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, copy))
+    call.error = isRefusal ? new Refusal(fault.message) : jobError(fault.code, fault.message, copy)
+    call.reject(call.error)
   }
 }
 

@@ -31,13 +31,10 @@ export interface Unreached {
 export class JournalFit {
   /** Set when the run ends because its code does not fit. */
   isEnding = false
-  /** Resolves when the run has ended for that reason. */
-  ended: Promise<void> | undefined
   readonly #journal: RunJournal
   readonly #waits: Pick<WaitCalls, 'receive'>
   /** The names with the indexes of their first entries, in that order. */
   readonly #unreached = new Map<string, number>()
-  #completion: PromiseWithResolvers<void> | undefined
   #questions = 0
   #isAsking = false
   /** The number of calls that this run had made at its last checkpoint. */
@@ -108,19 +105,11 @@ export class JournalFit {
 
   /** Returns whether the handler has now come to all stored calls. */
   reach(name: string): boolean {
-    const isLast = this.#unreached.delete(name) && this.#unreached.size === 0
-    if (isLast) this.#completion?.resolve()
-    return isLast
+    return this.#unreached.delete(name) && this.#unreached.size === 0
   }
 
-  /** Resolves when the handler has come to all stored calls, or has had its time for that. */
-  async untilComplete(): Promise<void> {
-    const { unreached } = this
-    if (unreached === undefined) return
-    this.#completion ??= Promise.withResolvers()
-    const timer = this.#journal.terms.clock.setTimer(unreached.graceMs, this.#completion.resolve)
-    await this.#completion.promise
-    timer.cancel()
+  unreachedIndexOf(name: string): number | undefined {
+    return this.#unreached.get(name)
   }
 
   /** Undefined if the call may proceed. */
@@ -154,12 +143,7 @@ export class JournalFit {
   }
 
   /** Ends the run. With `unreached`, a person can let the job continue without those calls. */
-  ask(reason: string, unreached?: readonly string[]): Promise<void> {
-    this.ended = this.#ask(reason, unreached)
-    return this.ended
-  }
-
-  async #ask(reason: string, unreached: readonly string[] | undefined): Promise<void> {
+  async ask(reason: string, unreached?: readonly string[]): Promise<void> {
     const journal = this.#journal
     const { terms, host, index } = journal
     this.isEnding = true

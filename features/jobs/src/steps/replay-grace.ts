@@ -1,10 +1,10 @@
 // How long a run waits for a handler that may be awaiting something that the journal does not have, such as a timer.
 
 import type { Clock, Timer } from '@myelin/base'
-import type { Replay } from './replay.ts'
+import type { StepReplay } from './replay.ts'
 
 export interface GraceParts {
-  readonly replay: Replay
+  readonly replay: StepReplay
   readonly clock: Clock
   /** Not 0 if the handler of this job is known to await such things (sleep-delays.ts). */
   sleepDelayMs(): number

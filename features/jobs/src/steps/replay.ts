@@ -4,10 +4,16 @@
 
 import { describeError } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'
-import { asleep, hasCode, isMisfit, jobError } from '../errors.ts'
+import { hasCode, isMisfit, jobError } from '../errors.ts'
 import type { Sleep } from '../journal.ts'
 import * as limits from '../limits.ts'
-import { checkOptions, type ReceiveOptions, type StepOptions, stepRules } from '../options.ts'
+import {
+  type ChildOptions,
+  checkOptions,
+  type ReceiveOptions,
+  type StepOptions,
+  stepRules,
+} from '../options.ts'
 import { claimName, type Rival, refuseRival, requireJournal } from './call-checks.ts'
 import type { CallKind } from './entries.ts'
 import { JournalFit, type Unreached } from './journal-fit.ts'
@@ -22,7 +28,7 @@ import {
   RunJournal,
   type RunTerms,
 } from './run-journal.ts'
-import { StepCalls, type StepEnding, type StepRequest } from './step-calls.ts'
+import { StepCalls, type StepEnding } from './step-calls.ts'
 import { delayOf, WaitCalls } from './wait-calls.ts'
 
 /** An outcome, or that the step has to run now, or that the call has not ended. */
@@ -32,6 +38,48 @@ export interface Verdict {
   /** Whether the job is dead at once. */
   readonly isLast: boolean
   readonly advice: string
+}
+
+/** What a handler in TypeScript needs of a `Replay`, which may be in another process. */
+export interface StepReplay
+  extends Pick<
+    Replay,
+    | 'onNews'
+    | 'isCancelled'
+    | 'lastOrder'
+    | 'unreached'
+    | 'indexOf'
+    | 'knows'
+    | 'begin'
+    | 'finish'
+    | 'postpone'
+    | 'sleep'
+    | 'receive'
+    | 'again'
+    | 'deliver'
+    | 'observe'
+    | 'suspend'
+    | 'retryAfter'
+    | 'stayAwake'
+  > {
+  readonly steps: Pick<StepCalls, 'attemptOf' | 'add'>
+  /** `options` are those from which the terms are made. */
+  child(
+    name: string,
+    terms: Omit<JobOrder, 'id' | 'keepMs'>,
+    options: ChildOptions | undefined,
+  ): Promise<Decision>
+  due(): readonly string[] | Promise<readonly string[]>
+  fail(error: unknown): unknown
+}
+
+/** A call that an earlier run has made. */
+export interface EarlierCall {
+  readonly name: string
+  /** That of its first entry, if the handler has to come to it before it begins new work. */
+  readonly firstIndex: number | undefined
+  /** Set if it is all that the call would do. */
+  readonly outcome: Outcome | undefined
 }
 
 interface Call {
@@ -44,7 +92,7 @@ interface Call {
 export class Replay {
   readonly output: ReplayedParts
   readonly steps: StepCalls
-  /** Set by a caller that asks for `due` calls `again`. It is called when there are some, or the job is cancelled. */
+  /** Called when open calls are `due`, or the job is cancelled. */
   onNews: (() => void) | undefined
   readonly #journal: RunJournal
   readonly #waits: WaitCalls
@@ -94,6 +142,32 @@ export class Replay {
     return index.outcomeOf(name) !== undefined || index.calls.has(name)
   }
 
+  /** In the order of their first entries. */
+  earlierCalls(): readonly EarlierCall[] {
+    const { calls, unawaited } = this.#journal.index
+    return Array.from(new Set([...calls.keys(), ...unawaited.keys()]), (name) => ({
+      name,
+      firstIndex: this.#fit.unreachedIndexOf(name),
+      outcome: this.#plainOutcomeOf(name),
+    }))
+  }
+
+  /** The handler has made this call, and has got the `outcome` of `earlierCalls`. */
+  async noteReplayed(name: string): Promise<void> {
+    const outcome = this.#plainOutcomeOf(name)
+    if (outcome === undefined) throw jobError('JOB_INPUT', `"${name}" is no finished step or sleep`)
+    claimName(this.#journal, outcome.call, name)
+    await this.#enter(name, async () => outcome)
+  }
+
+  /** A wait or a child is checked again in each run, and a step may have parts to yield again. */
+  #plainOutcomeOf(name: string): Outcome | undefined {
+    const { calls, cleanUps } = this.#journal.index
+    const { outcome } = calls.get(name) ?? {}
+    if (outcome?.call !== 'step' && outcome?.call !== 'sleep') return undefined
+    return outcome.fault || outcome.output || cleanUps.has(name) ? undefined : outcome
+  }
+
   async load(): Promise<void> {
     const { lease, startMs } = this.#journal.host
     if (lease.journal !== undefined) await this.#journal.load(lease.journal, startMs)
@@ -140,14 +214,10 @@ export class Replay {
     )
   }
 
-  async begin(
-    name: string,
-    options: StepOptions | undefined,
-    { canWait }: Pick<StepRequest, 'canWait'>,
-  ): Promise<Decision> {
+  async begin(name: string, options: StepOptions | undefined): Promise<Decision> {
     claimName(this.#journal, 'step', name)
     if (options !== undefined) checkOptions('job.step', options, stepRules)
-    return await this.#enter(name, this.steps.call(name, { ...options, canWait }))
+    return await this.#enter(name, this.steps.call(name, { ...options }))
   }
 
   async finish(name: string, ending: StepEnding): Promise<Decision> {
@@ -227,10 +297,9 @@ export class Replay {
     return this.#journal.goOn()
   }
 
-  /** Undefined unless the error of the handler is one that another attempt would only throw again. */
-  verdictOn(error: string): Verdict | undefined {
-    const isIn = (messages: ReadonlySet<string>): boolean =>
-      messages.values().some((message) => error.includes(message.slice(0, 200)))
+  /** Takes the calls whose failures the handler has thrown. Undefined unless another attempt would only throw them again. */
+  verdictOn(failedCalls: readonly string[]): Verdict | undefined {
+    const isIn = (names: ReadonlySet<string>): boolean => failedCalls.some((one) => names.has(one))
     if (this.isCancelled) return { isLast: true, advice: '' }
     const isLast = isIn(this.steps.spent)
     if (!isIn(this.#journal.failures.final)) return isLast ? { isLast, advice: '' } : undefined
@@ -325,8 +394,7 @@ export class Replay {
     const kind = journal.called.get(name) as CallKind
     const look: Look = () => {
       const held = this.#fit.hold(kind, name)
-      if (held === undefined) return given()
-      return this.onNews ? Promise.resolve(held) : this.#awaitFit(kind, name).then(given)
+      return held === undefined ? given() : Promise.resolve(held)
     }
     const hasCheckpoint = this.#hasSaved || journal.host.lease.checkpoint !== undefined
     if (hasCheckpoint && journal.called.size === 1) this.#fit.noteEarlierCheckpoint()
@@ -339,28 +407,15 @@ export class Replay {
     return this.#settle(name, await look())
   }
 
-  /** A program that takes no news cannot ask again, so its call waits until it may proceed, or ends the run. */
-  async #awaitFit(kind: CallKind, name: string): Promise<void> {
-    await this.#fit.untilComplete()
-    const held = this.#fit.hold(kind, name)
-    if (held === undefined) return
-    ;(this.#calls.get(name) as Call).open = held
-    if (this.#fit.isComplete) this.suspend({ isResumable: false })
-    else if (!this.#fit.isEnding) await this.#fit.reportUnreached(name)
-    await this.#fit.ended
-    throw asleep(this.#journal.host.lease.id)
-  }
-
   #settle(name: string, found: Awaited<ReturnType<Look>>): Decision {
     if (found !== 'run' && !('isOpen' in found)) {
       this.#calls.delete(name)
       const { index, failures } = this.#journal
       const { outcome, failures: attempts } = (found.fault && index.calls.get(name)) ?? {}
-      if (outcome?.fault) failures.final.add(outcome.fault.message)
+      if (outcome?.fault) failures.final.add(name)
       const isCancellation =
         outcome?.fault?.code === 'JOB_CANCELLED' && outcome.source === undefined
-      if (outcome?.fault && (isCancellation || attempts?.at(-1)?.isLast))
-        this.steps.spent.add(outcome.fault.message)
+      if (outcome?.fault && (isCancellation || attempts?.at(-1)?.isLast)) this.steps.spent.add(name)
       if (this.#journal.terms.cleansUp) this.#listen(name, undefined)
       return found
     }

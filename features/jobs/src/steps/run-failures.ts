@@ -7,7 +7,7 @@ import { encodeField } from '../rpc/fields.ts'
 import { failureField, outcomeField, type StoredOutcome, type UnawaitedFailure } from './entries.ts'
 
 export class RunFailures {
-  /** The messages of those that are stored for good. */
+  /** The names of those that are stored for good. */
   readonly final: Set<string> = new Set()
   readonly #earlier: ReadonlyMap<string, StoredOutcome>
   readonly #unawaited = new Map<string, StoredOutcome>()
@@ -38,7 +38,7 @@ export class RunFailures {
   /** What to store when the handler goes on. */
   takeCaught(): readonly NewEntry[] {
     return this.#awaited.splice(0).map(({ name, outcome }) => {
-      if (outcome.fault !== undefined) this.final.add(outcome.fault.message)
+      if (outcome.fault !== undefined) this.final.add(name)
       return outcomeEntry(name, outcome)
     })
   }

@@ -2,7 +2,7 @@
 
 import { type Clock, equalBytes, type Logger, Mutex, type Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Reports } from '../attempt-reports.ts'
+import type { AttemptReports } from '../attempt-reports.ts'
 import type { Lease, SenderQuery } from '../backend.ts'
 import { cancelledJob, type JobError } from '../errors.ts'
 import type { JournalView, NewEntry, Sleep, StepServices } from '../journal.ts'
@@ -38,7 +38,7 @@ export interface Suspension {
 /** The attempt that a run belongs to. A run that stays in memory gets another at each wake-up. */
 export interface RunHost {
   readonly lease: Lease
-  readonly reports: Reports
+  readonly reports: AttemptReports
   /** When the lease arrived, by the monotonic clock. */
   readonly startMs: number
   readonly trace: string | undefined

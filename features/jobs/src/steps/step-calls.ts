@@ -24,13 +24,8 @@ export interface StepFailure {
 
 export type StepEnding = { readonly result: unknown } | StepFailure
 
-export interface StepRequest extends StepOptions {
-  /** False for a program that expects each `finish` to have an outcome. */
-  readonly canWait: boolean
-}
-
 interface Step {
-  readonly request: StepRequest
+  readonly request: StepOptions
   failures: number
   /** The end of the delay after its last failure, until the journal has that. */
   retryMs: number
@@ -46,7 +41,7 @@ export class StepCalls {
   pendingFailure: JobError | undefined
   /** Why the last step waits. */
   remark: string | undefined
-  /** The messages of the failures that no other attempt of the job would mend. */
+  /** The calls whose failures no other attempt of the job would fix. */
   readonly spent: Set<string> = new Set()
   readonly #journal: RunJournal
   readonly #output: ReplayedParts
@@ -73,7 +68,7 @@ export class StepCalls {
     return this.#limitedMs.values().some((untilMs) => untilMs > this.#journal.knownMs)
   }
 
-  call(name: string, request: StepRequest): Look {
+  call(name: string, request: StepOptions): Look {
     if (request.isCleanUp && !this.#journal.terms.cleansUp)
       throw jobError('JOB_INPUT', `the clean-up "${name}" needs a worker with the option cleansUp`)
     if (request.rateLimit === this.#journal.terms.queue)
@@ -119,9 +114,7 @@ export class StepCalls {
     if (value !== undefined)
       return await this.#journal.decide('step', name, { value, output, source })
     if (this.#isCancelled(step)) return await this.#journal.decideCancelled('step', name)
-    const failure: StepFailure = refusal
-      ? { error: refusal.message, thrown: refusal, isRefusal: false, isLasting: true }
-      : (ending as StepFailure)
+    const failure = refusal ? lastingFailure(refusal) : (ending as StepFailure)
     return await this.#fail(name, step, { ...failure, output, durationMs: source })
   }
 
@@ -147,14 +140,14 @@ export class StepCalls {
     if (last?.isLast) return await this.#giveUp(name, last, undefined)
     step.failures = Math.max(step.failures, countedFailures)
     const delay = this.#delayOf(name, step)
-    if (step.request.canWait && delay.untilMs() > journal.knownMs) {
+    if (delay.untilMs() > journal.knownMs) {
       this.remark = last?.message ?? this.remark
       return delay
     }
-    if (step.request.canWait && (this.#restartMs <= journal.nowMs || journal.host.isClosing()))
+    if (this.#restartMs <= journal.nowMs || journal.host.isClosing())
       return { ...delay, needsRestart: true }
-    const { rateLimit, attempts, isCleanUp = false, canWait } = step.request
-    const held = canWait && !isCleanUp && journal.heldBack()
+    const { rateLimit, attempts, isCleanUp = false } = step.request
+    const held = !isCleanUp && journal.heldBack()
     if (held) return held
     await journal.goOn()
     const limited = rateLimit && (await journal.inTurn(() => this.#takeStart(rateLimit)))
@@ -194,7 +187,7 @@ export class StepCalls {
     const cause = encoded.length <= limits.causeBytesMax ? encoded : emptyBytes
     const { request } = step
     this.#terms ??= journal.ask((services) => services.stepTerms())
-    const terms = request.canWait ? await this.#terms : undefined
+    const terms = await this.#terms
     const own = request.attempts ?? terms?.attempts
     const attempts = isLasting || (isRefusal && own !== undefined) ? 1 : own
     step.failures += 1
@@ -236,7 +229,7 @@ export class StepCalls {
 
   #giveUp(name: string, last: FailedAttempt, output: Output | undefined): Promise<Outcome> {
     const { message, cause: value, durationMs: source, isLast, isRefusal } = last
-    if (isLast) this.spent.add(message)
+    if (isLast) this.spent.add(name)
     const fault = { code: 'JOB_STEP', message } as const
     return this.#journal.decide('step', name, { fault, isRefusal, value, source, output })
   }
@@ -300,4 +293,9 @@ export class StepCalls {
     this.#steps.delete(name)
     this.#runningCount -= 1
   }
+}
+
+/** The failure of a step with a value that cannot be stored. */
+export function lastingFailure(refusal: JobError): StepFailure {
+  return { error: refusal.message, thrown: refusal, isRefusal: false, isLasting: true }
 }

@@ -29,7 +29,7 @@ export function stepMethods(open: () => HandlerSteps): JobSteps {
           // A child that has started keeps its input.
           if (contract && !replay.knows(name))
             terms.input = await declaredBy(contract, ['input', terms.input])
-          return await replay.child(name, terms)
+          return await replay.child(name, terms, options)
         },
         { parse, isChild: true },
       )

@@ -143,6 +143,11 @@ public abstract class JobMethods {
         return links.call("job-drain", params.fields, result -> null);
     }
 
+    /** Ends the sleep of a job whose handler has gone on by itself. */
+    public CompletableFuture<JobWakeResult> wake(JobWakeParams params) {
+        return links.call("job-wake", params.fields, JobWakeResult::read);
+    }
+
     /** The parameters of {@link #submit}. */
     public static final class JobSubmitParams {
         private final Map<String, Object> fields = Json.object();
@@ -723,6 +728,12 @@ public abstract class JobMethods {
             fields.put("replayOf", replayOf);
             return this;
         }
+
+        /** Pass 2 if the worker calls {@code job-step}. */
+        public JobWorkParams stepsVersion(long stepsVersion) {
+            fields.put("stepsVersion", stepsVersion);
+            return this;
+        }
     }
 
     /** The parameters of {@link #yield}. */
@@ -771,7 +782,7 @@ public abstract class JobMethods {
          * @param run The number of the run on this connection.
          * @param action It is one of {@code begin}, {@code finish}, {@code sleep}, {@code receive}, {@code child},
          * {@code deliver}, {@code observe}, {@code suspend}, {@code retry}, {@code due}, {@code again}, {@code
-         * postpone}, {@code abandon}.
+         * postpone}, {@code abandon}, {@code stored}, {@code replayed}, {@code fail}.
          */
         public JobStepParams(long run, String action) {
             fields.put("run", run);
@@ -830,7 +841,7 @@ public abstract class JobMethods {
             return this;
         }
 
-        /** True if the program takes {@code news} and open steps. */
+        /** Stands for {@code stepsVersion} of {@code job-work}, which an agent of 0.4.0 refuses. */
         public JobStepParams isLive(boolean isLive) {
             fields.put("isLive", isLive);
             return this;
@@ -850,6 +861,17 @@ public abstract class JobMethods {
 
         public JobStepParams untilMs(long untilMs) {
             fields.put("untilMs", untilMs);
+            return this;
+        }
+
+        /** That of the last page of {@code stored}. */
+        public JobStepParams cursor(long cursor) {
+            fields.put("cursor", cursor);
+            return this;
+        }
+
+        public JobStepParams names(List<String> names) {
+            fields.put("names", names);
             return this;
         }
     }
@@ -879,6 +901,12 @@ public abstract class JobMethods {
 
         public JobFinishParams result(Object result) {
             fields.put("result", result);
+            return this;
+        }
+
+        /** The steps, waits and children whose failures have led to {@code error}. */
+        public JobFinishParams failedCalls(List<String> failedCalls) {
+            fields.put("failedCalls", failedCalls);
             return this;
         }
     }
@@ -916,6 +944,22 @@ public abstract class JobMethods {
         public JobDrainParams drainMs(long drainMs) {
             fields.put("drainMs", drainMs);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #wake}. */
+    public static final class JobWakeParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /**
+         * Takes the required parameters.
+         * @param worker The number that {@code job-work} has given as {@code ready}.
+         */
+        public JobWakeParams(long worker, String from, String id, long fence) {
+            fields.put("worker", worker);
+            fields.put("from", from);
+            fields.put("id", id);
+            fields.put("fence", fence);
         }
     }
 
@@ -1246,12 +1290,40 @@ public abstract class JobMethods {
 
     /**
      * A field that is missing is null or false.
+     * @param firstIndex It is set if the handler has to make this call.
+     * @param index That of its outcome in the journal.
+     * @param kind It is set if the program may answer the call itself. It is one of {@code step}, {@code sleep}.
+     */
+    public record JobStoredCall(
+            String name,
+            Long firstIndex,
+            Long index,
+            String kind,
+            Long order,
+            Object value) {
+        static JobStoredCall read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new JobStoredCall(
+                    Fields.text(fields.get("name")),
+                    Fields.optional(fields.get("firstIndex"), Fields::integer),
+                    Fields.optional(fields.get("index"), Fields::integer),
+                    Fields.text(fields.get("kind")),
+                    Fields.optional(fields.get("order"), Fields::integer),
+                    fields.get("value"));
+        }
+    }
+
+    /**
+     * A field that is missing is null or false.
      * @param attempt It is set if the step has to run.
      * @param isCancelled True if the job only cleans up.
      * @param isAbandoned True if an earlier run has sent {@code abandon} for this call.
      * @param index That of a stored outcome in the journal.
      * @param unreachedIndex That of the first stored call that the run has not made.
      * @param graceMs How long to wait for that call.
+     * @param hasNews True if there has been {@code news} since the last {@code due}.
+     * @param cursor It is set if {@code stored} has another page.
+     * @param lastOrder The highest {@code order} in the journal.
      */
     public record JobStepAnswer(
             Boolean isOpen,
@@ -1268,7 +1340,11 @@ public abstract class JobMethods {
             String code,
             String message,
             Boolean isFinal,
-            Boolean needsDelivery) {
+            Boolean needsDelivery,
+            Boolean hasNews,
+            List<JobStoredCall> calls,
+            Long cursor,
+            Long lastOrder) {
         static JobStepAnswer read(Object json) {
             Map<String, Object> fields = Fields.object(json);
             return new JobStepAnswer(
@@ -1286,7 +1362,20 @@ public abstract class JobMethods {
                     Fields.optional(fields.get("code"), Fields::text),
                     Fields.optional(fields.get("message"), Fields::text),
                     Fields.optional(fields.get("isFinal"), Fields::flag),
-                    Fields.optional(fields.get("needsDelivery"), Fields::flag));
+                    Fields.optional(fields.get("needsDelivery"), Fields::flag),
+                    Fields.optional(fields.get("hasNews"), Fields::flag),
+                    Fields.optional(fields.get("calls"), value -> Fields.list(value, JobStoredCall::read)),
+                    Fields.optional(fields.get("cursor"), Fields::integer),
+                    Fields.optional(fields.get("lastOrder"), Fields::integer));
+        }
+    }
+
+    public record JobWakeResult(
+            boolean isWoken) {
+        static JobWakeResult read(Object json) {
+            Map<String, Object> fields = Fields.object(json);
+            return new JobWakeResult(
+                    Fields.flag(fields.get("isWoken")));
         }
     }
 }

@@ -34,7 +34,7 @@ from ._run_facts import RunFacts
 from ._step_calls import Blocking, RunHost
 from ._step_execution import current_step
 from ._step_rules import StepRules
-from ._steps import Steps
+from ._steps import Steps, calls_behind
 from ._threads import Threads
 from .errors import AgentGone, MyelinError, Refused
 from .running_job import RunningJob
@@ -73,6 +73,7 @@ class Attempt:
         self._run: int = received["run"]
         self._stack_separator: str = received["stackSeparator"]
         self._shares_stacks: bool = received.get("sharesStacks", True)
+        self._names_failed_calls: bool = received.get("stepsVersion", 1) >= 2
         self._reports = Reports(link, self._run, self.abort)
         self._facts = RunFacts(received)
         host = RunHost(
@@ -278,4 +279,5 @@ class Attempt:
                 log.error("%r has failed", self.job, exc_info=error)
         if self._shares_stacks and not is_refusal:
             text += self._stack_separator + stack_of(error)
-        return {"error": text, "isFinal": is_refusal}
+        failed_calls = {"failedCalls": calls_behind(error)} if self._names_failed_calls else {}
+        return {"error": text, "isFinal": is_refusal, **failed_calls}

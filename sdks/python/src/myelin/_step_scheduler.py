@@ -342,6 +342,7 @@ class StepScheduler:
             self._host.cancel()
         if "code" in outcome:
             self._failures.add(call)
+            outcome["name"] = call.name
         call.answer.set_result(outcome)
 
     def _sleep(self) -> None:

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Any
 
 from . import _tracing
-from ._failures import frames_of, reason_of, stack_of
+from ._failures import chain_of, frames_of, reason_of, stack_of
 from ._job_values import Unstorable, pack_or_refuse
 from ._loop_steps import LoopSteps
 from ._msgpack import Packed
@@ -31,6 +31,7 @@ log = logging.getLogger("myelin")
 Read = Callable[[dict[str, Any]], Any]
 
 _NESTING = "a step cannot contain another step or a wait"
+_FAILED_CALL = "_myelin_failed_call"
 
 
 class _Retrying:
@@ -276,6 +277,12 @@ def _blocking(call: Call) -> dict[str, Any]:
 def value_of(outcome: dict[str, Any], cause: BaseException | None = None) -> Any:
     if "code" not in outcome:
         return outcome.get("value")
-    if outcome["isFinal"]:
-        raise Refused(outcome["message"]) from cause
-    raise MyelinError(outcome["code"], outcome["message"], "usage") from cause
+    message = outcome["message"]
+    error = Refused(message) if outcome["isFinal"] else MyelinError(outcome["code"], message, "usage")
+    vars(error)[_FAILED_CALL] = outcome["name"]
+    raise error from cause
+
+
+def calls_behind(error: BaseException) -> list[str]:
+    """The steps, waits and children whose errors are this one, or its causes."""
+    return [vars(one)[_FAILED_CALL] for one in chain_of(error) if _FAILED_CALL in vars(one)]

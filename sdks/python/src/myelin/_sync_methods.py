@@ -124,6 +124,7 @@ class Methods(Twin[methods.Methods], of=methods.Methods):
     job_finish = blocking(methods.Methods.job_finish)
     job_beat = blocking(methods.Methods.job_beat)
     job_drain = blocking(methods.Methods.job_drain)
+    job_wake = blocking(methods.Methods.job_wake)
     topic_retain = blocking(methods.Methods.topic_retain)
     topic_list = blocking(methods.Methods.topic_list)
     topic_forget = blocking(methods.Methods.topic_forget)

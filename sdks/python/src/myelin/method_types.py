@@ -639,6 +639,18 @@ class JobQueuesResult(TypedDict):
     queues: list[JobQueue]
 
 
+class JobStoredCall(TypedDict):
+    name: str
+    # It is set if the handler has to make this call.
+    firstIndex: NotRequired[int]
+    # That of its outcome in the journal.
+    index: NotRequired[int]
+    # It is set if the program may answer the call itself.
+    kind: NotRequired[Literal["step", "sleep"]]
+    order: NotRequired[int]
+    value: NotRequired[Any]
+
+
 JobStepAnswer = TypedDict(
     "JobStepAnswer",
     {
@@ -663,8 +675,19 @@ JobStepAnswer = TypedDict(
         "message": "NotRequired[str]",
         "isFinal": "NotRequired[bool]",
         "needsDelivery": "NotRequired[bool]",
+        # True if there has been `news` since the last `due`.
+        "hasNews": "NotRequired[bool]",
+        "calls": "NotRequired[list[JobStoredCall]]",
+        # It is set if `stored` has another page.
+        "cursor": "NotRequired[int]",
+        # The highest `order` in the journal.
+        "lastOrder": "NotRequired[int]",
     },
 )
+
+
+class JobWakeResult(TypedDict):
+    isWoken: bool
 
 
 class RetainedTopic(TypedDict):

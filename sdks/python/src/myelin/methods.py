@@ -1680,12 +1680,14 @@ class Methods(Caller):
         version: int | None = None,
         lease_ms: int | None = None,
         replay_of: str | None = None,
+        steps_version: int | None = None,
     ) -> Flow[dict[str, Any]]:
         """Starts a worker. It gives ``ready`` first, and then each ``job`` and what happens to its run.
 
         :param lease_ms: How long the program may be silent before its jobs go to other workers.
         :param replay_of: A text of ``job-export``. The worker then replays only that job, runs no step,
         and ends with an error if its code does not fit.
+        :param steps_version: Pass 2 if the worker calls ``job-step``.
         """
         result: Flow[dict[str, Any]] = await self._follow(
             "job-work",
@@ -1699,6 +1701,7 @@ class Methods(Caller):
             version=version,
             leaseMs=lease_ms,
             replayOf=replay_of,
+            stepsVersion=steps_version,
         )
         return result
 
@@ -1755,17 +1758,21 @@ class Methods(Caller):
         is_resumable: bool | None = None,
         is_lasting: bool | None = None,
         until_ms: int | None = None,
+        cursor: int | None = None,
+        names: Sequence[str] | None = None,
     ) -> t.JobStepAnswer:
         """Begins or ends a step, wait or child of a workflow.
 
         :param run: The number of the run on this connection.
         :param is_final: True if no further attempt can succeed.
         :param action: It is one of ``begin``, ``finish``, ``sleep``, ``receive``, ``child``,
-        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``.
+        ``deliver``, ``observe``, ``suspend``, ``retry``, ``due``, ``again``, ``postpone``, ``abandon``,
+        ``stored``, ``replayed``, ``fail``.
         :param trace: The span that leads to a child.
-        :param is_live: True if the program takes ``news`` and open steps.
+        :param is_live: Stands for ``stepsVersion`` of ``job-work``, which an agent of 0.4.0 refuses.
         :param is_resumable: True if its handler can continue after this sleep.
         :param is_lasting: True if another attempt of the step would fail in the same way.
+        :param cursor: That of the last page of ``stored``.
         """
         result: t.JobStepAnswer = await self._call(
             "job-step",
@@ -1785,6 +1792,8 @@ class Methods(Caller):
             isResumable=is_resumable,
             isLasting=is_lasting,
             untilMs=until_ms,
+            cursor=cursor,
+            names=names,
         )
         return result
 
@@ -1795,11 +1804,13 @@ class Methods(Caller):
         error: str | None = None,
         is_final: bool | None = None,
         result: Any = MISSING,
+        failed_calls: Sequence[str] | None = None,
     ) -> None:
         """Ends a run with a ``result`` or an ``error``.
 
         :param run: The number of the run on this connection.
         :param is_final: True if no further attempt can succeed.
+        :param failed_calls: The steps, waits and children whose failures have led to ``error``.
         """
         await self._call(
             "job-finish",
@@ -1807,6 +1818,7 @@ class Methods(Caller):
             run=run,
             error=error,
             isFinal=is_final,
+            failedCalls=failed_calls,
         )
 
     async def job_beat(
@@ -1841,6 +1853,27 @@ class Methods(Caller):
             worker=worker,
             drainMs=drain_ms,
         )
+
+    async def job_wake(
+        self,
+        *,
+        worker: int,
+        from_: str,
+        id: str,
+        fence: int,
+    ) -> t.JobWakeResult:
+        """Ends the sleep of a job whose handler has gone on by itself.
+
+        :param worker: The number that ``job-work`` has given as ``ready``.
+        """
+        result: t.JobWakeResult = await self._call(
+            "job-wake",
+            worker=worker,
+            from_=from_,
+            id=id,
+            fence=fence,
+        )
+        return result
 
     async def topic_retain(
         self,

@@ -149,6 +149,11 @@ impl<'a> Jobs<'a> {
     pub fn drain(&self, params: &JobDrainParams) -> Result<(), Error> {
         self.0.call("job-drain", params)
     }
+
+    /// Ends the sleep of a job whose handler has gone on by itself.
+    pub fn wake(&self, params: &JobWakeParams) -> Result<JobWakeResult, Error> {
+        self.0.call("job-wake", params)
+    }
 }
 
 /// Parameters. Fill in the optional ones with `..Default::default()`.
@@ -546,6 +551,8 @@ pub struct JobWorkParams {
     /// A text of `job-export`. The worker then replays only that job, runs no step, and ends with
     /// an error if its code does not fit.
     pub replay_of: Option<String>,
+    /// Pass 2 if the worker calls `job-step`.
+    pub steps_version: Option<u64>,
 }
 
 impl Encode for JobWorkParams {
@@ -561,6 +568,7 @@ impl Encode for JobWorkParams {
             .with("version", &self.version)
             .with("leaseMs", &self.lease_ms)
             .with("replayOf", &self.replay_of)
+            .with("stepsVersion", &self.steps_version)
             .end()
     }
 }
@@ -610,7 +618,7 @@ pub struct JobStepParams {
     /// True if no further attempt can succeed.
     pub is_final: bool,
     /// It is one of `begin`, `finish`, `sleep`, `receive`, `child`, `deliver`, `observe`,
-    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`.
+    /// `suspend`, `retry`, `due`, `again`, `postpone`, `abandon`, `stored`, `replayed`, `fail`.
     pub action: String,
     pub name: Option<String>,
     pub value: Option<Json>,
@@ -621,13 +629,16 @@ pub struct JobStepParams {
     pub delay_ms: Option<u64>,
     pub delivered: Option<u64>,
     pub is_of_steps: bool,
-    /// True if the program takes `news` and open steps.
+    /// Stands for `stepsVersion` of `job-work`, which an agent of 0.4.0 refuses.
     pub is_live: bool,
     /// True if its handler can continue after this sleep.
     pub is_resumable: bool,
     /// True if another attempt of the step would fail in the same way.
     pub is_lasting: bool,
     pub until_ms: Option<i64>,
+    /// That of the last page of `stored`.
+    pub cursor: Option<u64>,
+    pub names: Option<Vec<String>>,
 }
 
 impl Encode for JobStepParams {
@@ -649,6 +660,8 @@ impl Encode for JobStepParams {
             .flag("isResumable", self.is_resumable)
             .flag("isLasting", self.is_lasting)
             .with("untilMs", &self.until_ms)
+            .with("cursor", &self.cursor)
+            .with("names", &self.names)
             .end()
     }
 }
@@ -662,6 +675,8 @@ pub struct JobFinishParams {
     /// True if no further attempt can succeed.
     pub is_final: bool,
     pub result: Option<Json>,
+    /// The steps, waits and children whose failures have led to `error`.
+    pub failed_calls: Option<Vec<String>>,
 }
 
 impl Encode for JobFinishParams {
@@ -671,6 +686,7 @@ impl Encode for JobFinishParams {
             .with("error", &self.error)
             .flag("isFinal", self.is_final)
             .with("result", &self.result)
+            .with("failedCalls", &self.failed_calls)
             .end()
     }
 }
@@ -705,6 +721,27 @@ impl Encode for JobDrainParams {
         Object::default()
             .with("worker", &self.worker)
             .with("drainMs", &self.drain_ms)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct JobWakeParams {
+    /// The number that `job-work` has given as `ready`.
+    pub worker: u64,
+    pub from: String,
+    pub id: String,
+    pub fence: u64,
+}
+
+impl Encode for JobWakeParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("worker", &self.worker)
+            .with("from", &self.from)
+            .with("id", &self.id)
+            .with("fence", &self.fence)
             .end()
     }
 }
@@ -1154,6 +1191,35 @@ impl Decode for JobQueuesResult {
 /// A result, or a part of one.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
+pub struct JobStoredCall {
+    pub name: String,
+    /// It is set if the handler has to make this call.
+    pub first_index: Option<u64>,
+    /// That of its outcome in the journal.
+    pub index: Option<u64>,
+    /// It is set if the program may answer the call itself. It is one of `step`, `sleep`.
+    pub kind: Option<String>,
+    pub order: Option<u64>,
+    pub value: Option<Json>,
+}
+
+impl Decode for JobStoredCall {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            name: fields.get("name"),
+            first_index: fields.get("firstIndex"),
+            index: fields.get("index"),
+            kind: fields.get("kind"),
+            order: fields.get("order"),
+            value: fields.get("value"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct JobStepAnswer {
     pub is_open: Option<bool>,
     /// It is set if the step has to run.
@@ -1176,6 +1242,13 @@ pub struct JobStepAnswer {
     pub message: Option<String>,
     pub is_final: Option<bool>,
     pub needs_delivery: Option<bool>,
+    /// True if there has been `news` since the last `due`.
+    pub has_news: Option<bool>,
+    pub calls: Option<Vec<JobStoredCall>>,
+    /// It is set if `stored` has another page.
+    pub cursor: Option<u64>,
+    /// The highest `order` in the journal.
+    pub last_order: Option<u64>,
 }
 
 impl Decode for JobStepAnswer {
@@ -1197,6 +1270,26 @@ impl Decode for JobStepAnswer {
             message: fields.get("message"),
             is_final: fields.get("isFinal"),
             needs_delivery: fields.get("needsDelivery"),
+            has_news: fields.get("hasNews"),
+            calls: fields.get("calls"),
+            cursor: fields.get("cursor"),
+            last_order: fields.get("lastOrder"),
+        }
+    }
+}
+
+/// A result, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[non_exhaustive]
+pub struct JobWakeResult {
+    pub is_woken: bool,
+}
+
+impl Decode for JobWakeResult {
+    fn decode(json: &str) -> Self {
+        let fields = Fields::of(json);
+        Self {
+            is_woken: fields.get("isWoken"),
         }
     }
 }

@@ -1,19 +1,17 @@
-// A worker in an attached program. The agent takes the jobs and holds their leases, and this runs the
-// handler and replays its steps.
+// A worker in an attached program. The agent takes the jobs, holds their leases and replays
+// their steps, and this runs the handler.
 
 import type { Timer } from '@myelin/base'
 import type { Subscription } from '@myelin/fabric'
 import type { DoorMethods, ProgramDoor } from '@myelin/feature'
 import { Admission } from '../../admission.ts'
-import type { Attempt } from '../../attempt.ts'
-import { interruptions } from '../../attempt-relay.ts'
-import { type JobErrorCode, jobError } from '../../errors.ts'
-import { KeptRuns } from '../../kept-runs.ts'
+import { jobError } from '../../errors.ts'
 import { runOptionsOf } from '../../run-options.ts'
+import { SleepDelays } from '../../sleep-delays.ts'
 import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
-import type { WorkNews } from '../worker-protocol.ts'
-import { relayedAttempt } from './attached-run.ts'
+import { stepsVersion, type WorkNews } from '../worker-protocol.ts'
+import { AttachedRun } from './attached-run.ts'
 
 /** The agent outlives a program that hangs, and gives its jobs to others after this time. */
 const leaseMs = 30_000
@@ -24,8 +22,6 @@ export class AttachedWorker {
   readonly #door: ProgramDoor<JobMethods>
   readonly #terms: WorkTerms
   readonly #channel: Subscription
-  /** The sleeping runs that have begun on the present channel. */
-  #kept: KeptRuns | undefined
   /** Undefined while the agent is away. */
   #tell: ((method: 'job-beat' | 'job-drain', params?: object) => Promise<unknown>) | undefined
   readonly #draining: Disposable
@@ -37,7 +33,8 @@ export class AttachedWorker {
     this.#terms = terms
     this.#channel = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
       if (this.#isClosing) return { ended: Promise.resolve() }
-      const params = { ...options, queue, leaseMs, replays: true }
+      const { keepRunsMs } = runOptionsOf(options)
+      const params = { ...options, queue, keepRunsMs, leaseMs, stepsVersion, isExact: true }
       const news = await methods.follow('job-work', params, signal)
       return { ended: this.#serve(methods, news, signal) }
     })
@@ -47,7 +44,6 @@ export class AttachedWorker {
 
   async close(drainMs: number | undefined): Promise<void> {
     this.#isClosing = true
-    this.#kept?.close()
     await this.#tell?.('job-drain', { drainMs })
     this.#channel[Symbol.dispose]()
     this.#draining[Symbol.dispose]()
@@ -60,10 +56,9 @@ export class AttachedWorker {
   ): Promise<void> {
     const [door, terms] = [this.#door, this.#terms]
     const { clock } = door
-    const attempts = new Map<number, Attempt>()
+    const runs = new Map<number, AttachedRun>()
     const admission = new Admission(clock)
-    const kept = new KeptRuns(clock, runOptionsOf(terms.options).keepRunsMs)
-    this.#kept = kept
+    const sleepDelays = new SleepDelays(clock)
     const loss = jobError('JOB_CLOSED', 'its worker or its agent has stopped')
     let timer: Timer | undefined
     let worker = 0
@@ -79,24 +74,25 @@ export class AttachedWorker {
           this.#tell = (method, params) =>
             methods.call(method, { ...params, worker }).catch(() => {})
           beat()
-        } else if (news.kind === 'lease' && !signal.aborted) {
-          const vacated = () => void attempts.delete(news.run)
-          const parts = { door, methods, worker, terms, admission, kept, loss, vacated }
-          const attempt = relayedAttempt(news, parts)
-          attempts.set(news.run, attempt)
-          attempt.start()
-        } else if (news.kind === 'closing') attempts.get(news.run)?.withdraw()
-        else if (news.kind === 'abort') {
-          const reason = jobError(news.code as JobErrorCode, news.message)
-          const outcome = interruptions.find((one) => one === news.outcome)
-          if (outcome === undefined) attempts.get(news.run)?.lose(reason)
-          else attempts.get(news.run)?.interrupt(outcome, reason)
+        } else if (news.kind !== 'job') runs.get(news.run)?.take(news)
+        else if (!signal.aborted) {
+          const over = () => void runs.delete(news.run)
+          const run = new AttachedRun(news, {
+            door,
+            methods,
+            worker,
+            terms,
+            sleepDelays,
+            loss,
+            over,
+          })
+          runs.set(news.run, run)
+          admission.pace(() => run.start())
         }
     } finally {
       timer?.cancel()
       this.#tell = undefined
-      kept.close()
-      for (const attempt of attempts.values()) attempt.interrupt('handover', loss)
+      for (const run of runs.values()) run.lose()
     }
   }
 }

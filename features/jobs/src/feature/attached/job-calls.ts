@@ -34,7 +34,9 @@ export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unkno
   const { code, message } = error
   const isClosing = code === 'NODE_FEATURE' && message === 'the agent is closed'
   if (!isClosing && !/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
-    return code.startsWith('JOB_') ? jobError(code as JobErrorCode, message) : error
+    return code.startsWith('JOB_')
+      ? jobError(code as JobErrorCode, message, undefined, error)
+      : error
   return door.closeSignal.aborted ? closed('agent') : jobError('JOB_UNREACHABLE', message, error)
 }
 
