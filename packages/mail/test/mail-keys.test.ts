@@ -173,3 +173,73 @@ test('the receipt of a relay does not hide that the recipient has refused the ma
   await world.settle()
   assert.equal((await send('stored')).outcome, 'FABRIC_MAIL_FAILED')
 })
+
+/** Revives the first dead letter of a resident. */
+async function revive(world: MailWorld, { mailbox }: Resident): Promise<void> {
+  assert.ok(await mailbox.revive(mailbox.deadLetters()[0]?.number ?? 0))
+  await world.settle()
+}
+
+/** Lets bob read all mail from now on, and returns how many he has read. */
+function reading(bob: Resident): () => number {
+  let count = 0
+  bob.handlers.set('data', (given) => {
+    count += 1
+    given.end()
+  })
+  return () => count
+}
+
+test('a key gives the receipt read once the recipient has revived and handled its mail', async () => {
+  const { world, alice, bob, send } = scene()
+  bob.handlers.set('data', (given) => given.end('handler-refused'))
+  assert.equal((await send('read')).outcome, 'FABRIC_MAIL_FAILED')
+  await revive(world, bob)
+  assert.equal((await send('read')).outcome, 'FABRIC_MAIL_FAILED')
+  const count = reading(bob)
+  await revive(world, bob)
+  assert.deepEqual([(await send('read')).outcome, count()], ['read', 1])
+  assert.deepEqual(alice.suspicions, [])
+  const from = world.resident({}, alice.store, alice.keys)
+  assert.equal((await send('read', { from })).outcome, 'read')
+})
+
+for (const level of ['stored', 'read'] as const)
+  test(`a key gives the receipt ${level} once the sender has revived its refused mail`, async () => {
+    const { world, alice, bob, send } = scene()
+    const count = reading(bob)
+    world.verdict = 'forbidden'
+    assert.equal((await send(level)).outcome, 'FABRIC_MAIL_FAILED')
+    world.verdict = 'none'
+    await revive(world, alice)
+    assert.deepEqual([(await send(level)).outcome, count()], [level, 1])
+  })
+
+for (const [order, text, expected] of [
+  ['before', 'tea', 1],
+  ['after', 'tea', 1],
+  ['after', 'ale', 2],
+] as const)
+  test(`expired mail that is revived ${order} a call with its key and ${text} makes ${expected} mail`, async () => {
+    const { world, alice, bob, way, send } = scene(false)
+    const count = reading(bob)
+    const options = { idempotencyKey: 'order 7', ttlMs: 1000 }
+    const sending = alice.mailbox.send(bob.keys.agent, 'data', Buffer.from('tea'), options)
+    await Promise.all([assert.rejects(sending, /expired/), world.clock.advance(2000)])
+    way.isOpen = true
+    if (order === 'before') await revive(world, alice)
+    assert.equal((await send('stored', { text })).outcome, 'stored')
+    if (order === 'after') await revive(world, alice)
+    assert.deepEqual([count(), alice.mailbox.stats.deadLetters], [expected, 0])
+  })
+
+test('mail whose key the recipient knows for other content is revived without that key', async () => {
+  const { world, alice, bob, send } = scene()
+  const count = reading(bob)
+  await send('stored')
+  const from = world.resident({}, undefined, alice.keys)
+  world.way(from, bob)
+  await send('none', { from, text: 'ale' })
+  await revive(world, from)
+  assert.equal(count(), 2)
+})

@@ -266,7 +266,9 @@ export class Mailbox {
       return true
     }
     dead.take(number)
-    incoming.enter(peer, { ...mail, expiresMs: mailNeverMs, receipt: 'none' })
+    // The sender keeps the failure under the mail's key until a receipt replaces it.
+    const receipt = mail.isKeyed ? mail.receipt : 'none'
+    incoming.enter(peer, { ...mail, expiresMs: mailNeverMs, receipt })
     await this.#parts.store.settled()
     this.#contents.mailDispatcher.pump()
     return true

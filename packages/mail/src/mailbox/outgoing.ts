@@ -55,6 +55,8 @@ interface Draft {
   readonly options: MailOptions
   /** True for a dead letter that is sent again. */
   readonly isRevived?: boolean
+  /** The dead letter whose idempotency key the mail takes over. */
+  readonly keyed?: Pick<Mail, 'id' | 'receipt'> | undefined
   /** Called with the mail when it has its number, unless its idempotency key is known. */
   readonly posted?: ((mail: Mail) => void) | undefined
 }
@@ -190,11 +192,17 @@ export class OutgoingMail {
     return withDeadline(waiting, { clock, signal, what: 'the receipt' })
   }
 
-  /** Posts a dead letter as a new mail. If that is refused, it throws before it returns. */
+  /**
+   * Posts a dead letter again, under its idempotency key, so that a repeated call is still the same
+   * mail. If that is refused, it throws before it returns.
+   */
   revive({ peer, mail }: DeadLetter, path: PathWish | undefined): Promise<unknown> {
     const { type, payload, priority } = mail
+    const use = mail.isKeyed ? this.#keys.useOf(peer, mail) : undefined
+    if (use === 'sent again') return this.#parts.store.settled()
+    const keyed = use === 'free' ? mail : undefined
     const options = { receipt: 'none', priority, path } as const
-    return this.#send(peer, { type, payload, options, isRevived: true })
+    return this.#send(peer, { type, payload, options, isRevived: true, keyed })
   }
 
   /** Sends a mail that the store has not written. It has to be written unless a session takes it. */
@@ -245,7 +253,7 @@ export class OutgoingMail {
   }
 
   #post(recipient: Recipient, lane: Lane, draft: Draft): number {
-    const { type, payload, options, posted } = draft
+    const { type, payload, options, posted, keyed } = draft
     const { store, clock } = this.#parts
     const { path, retries, idempotencyKey: key } = options
     const ttlMs = options.ttlMs ?? (this.#options.ttlMs || undefined)
@@ -257,14 +265,14 @@ export class OutgoingMail {
     const createdMs = clock.wallMs()
     const sequence = lane.next
     const mail: Mail = {
-      id: key === undefined ? this.#newId() : keyedId(to, key),
+      id: keyed?.id ?? (key === undefined ? this.#newId() : keyedId(to, key)),
       type,
       priority: lane.priority,
       sequence,
       createdMs,
       expiresMs: ttlMs === undefined ? limits.mailNeverMs : createdMs + ttlMs,
-      receipt: options.receipt ?? 'stored',
-      isKeyed: key !== undefined,
+      receipt: keyed?.receipt ?? options.receipt ?? 'stored',
+      isKeyed: key !== undefined || keyed !== undefined,
       // The mail may be kept after `send` has settled. `slice` would not copy a Buffer.
       payload: new Uint8Array(payload),
     }
@@ -281,7 +289,7 @@ export class OutgoingMail {
     lane.next += 1
     recipient.messages += 1
     recipient.bytes += payload.length
-    if (key !== undefined) this.#keys.sent(to, mail)
+    if (mail.isKeyed) this.#keys.sent(to, mail)
     if (retries !== undefined) lane.retries.set(sequence, retries)
     if (options.trace !== undefined) this.#parts.traces.keep(mail, options.trace)
     posted?.(mail)

@@ -5,6 +5,7 @@
 import { base64Decode, base64Encode, type Clock, hexEncode } from '@myelin/base'
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
+import { isOfOtherContent } from './key-reuse.ts'
 import { mailKeysMax } from './limits.ts'
 import { type Mail, type MailStore, mailPriorities, type WantedReceipt } from './ports.ts'
 import { openReceipt, type Receipt, reaches } from './receipt.ts'
@@ -112,6 +113,23 @@ export class SentKeys {
     this.#put(name, { ...note, r: base64Encode(receipt.encoded) })
   }
 
+  /**
+   * What the key of an outgoing dead letter stands for: nothing that can still arrive, the same mail
+   * that was sent again since, or other content.
+   */
+  useOf(to: AgentId, letter: Mail): 'free' | 'sent again' | 'other content' {
+    const known = this.get(to, letter.id)
+    if (known === undefined) return 'free'
+    const { fingerprint, receipt, priority, sequence } = known
+    if (fingerprint !== undefined && fingerprint !== fingerprintOf(letter)) return 'other content'
+    if (receipt?.level === 'failed') return 'free'
+    // Without a failure, a letter keeps its key only if the recipient has other content under it.
+    const isOwn = priority === letter.priority && sequence === letter.sequence
+    return isOwn || (receipt !== undefined && isOfOtherContent(receipt))
+      ? 'other content'
+      : 'sent again'
+  }
+
   /** The mail was given up, so the next one with its key is a new mail. */
   forget(to: AgentId, id: Uint8Array): void {
     if (this.#notes.delete(nameOf(to, id))) this.#store.note(nameOf(to, id), undefined)
@@ -131,9 +149,13 @@ export class SentKeys {
   }
 }
 
-/** Any receipt replaces `sent`, and the recipient's refusal replaces what a relay has signed. */
+/**
+ * Any receipt replaces `sent`, and the recipient's refusal replaces what a relay has signed. A failure
+ * ends when the recipient has revived the mail. `stored` does not show that, because a late copy gets it too.
+ */
 function replaces({ level, signer }: Receipt, note: SentNote, to: AgentId): boolean {
   if (level === 'failed') return signer === to && receiptOf(note)?.signer !== to
+  if (receiptOf(note)?.level === 'failed') return signer === to && reaches(level, 'delivered')
   return !reaches(note.l, 'stored') && receiptOf(note)?.level === 'sent'
 }
 
