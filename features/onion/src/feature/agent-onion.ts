@@ -94,7 +94,8 @@ export class AgentOnion implements Disposable {
   start(): void {
     const { fabric } = this.#host
     fabric.hideBy(this.#hidden)
-    fabric.mailbox.prefer((to) => (this.#hidden.has(to) ? 'circuit' : undefined))
+    // Mail keeps a preferred path for good, so it would wait for a route after a `hide` that has failed.
+    fabric.mailbox.prefer((to) => (this.#hidden.isSettled(to) ? 'circuit' : undefined))
   }
 
   /** Lets members of the mesh hide their sessions with this agent, and with `isRelay` use it for their routes. */

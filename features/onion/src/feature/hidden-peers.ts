@@ -47,6 +47,8 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
   /** Sessions in which the peer has said that it calls over a route. */
   readonly #declared = new WeakSet<Session>()
   readonly #moving = new Map<AgentId, Promise<PeerInfo>>()
+  /** Peers that stay hidden only if their first route can be built. */
+  readonly #tentative = new Set<AgentId>()
   /** Peers that are being told that the hiding ends. */
   readonly #lifting = new Set<AgentId>()
   /** Wishes to hide that have no answer yet. In another session, a later message could overtake them. */
@@ -67,6 +69,11 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
 
   has(peer: AgentId): boolean {
     return this.#hidden.has(peer)
+  }
+
+  /** Whether a peer is hidden, and stays so if the route that is being built fails. */
+  isSettled(peer: AgentId): boolean {
+    return this.#hidden.has(peer) && (!this.#tentative.has(peer) || this.#isDeclared(peer))
   }
 
   /** Hides the peers of earlier runs and of the settings. Call it before the agent listens or calls. */
@@ -167,6 +174,7 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
     this.listen()
     // From here on, nothing in this agent begins a direct call.
     this.#keep(peer)
+    if (!wasHidden) this.#tentative.add(peer)
     try {
       for (let moves = 0; moves < movesMax; moves += 1) {
         const info = await this.#parts.agent().move(peer, [address])
@@ -180,8 +188,13 @@ export class HiddenPeers implements HiddenRoutes, Disposable {
       }
       throw unreachable(address, 'the peer keeps calling in other ways')
     } catch (error) {
-      if (!wasHidden && !this.#isDeclared(peer)) this.#forget(peer)
+      if (!wasHidden && !this.#isDeclared(peer)) {
+        this.#forget(peer)
+        this.#parts.agent().mailbox.pathsChanged(peer)
+      }
       throw error
+    } finally {
+      this.#tentative.delete(peer)
     }
   }
 

@@ -24,6 +24,8 @@ export function ruledPath(
   if (hiding?.routeTo(to) === 'dark') return asked === 'circuit' ? asked : 'direct'
   if (hides(asked)) return asked
   if (hides(usual)) return usual
+  // No preference names the route while the first one is being built.
+  if (hiding?.routeTo(to) === 'onion') return 'circuit'
   // An agent outside the mesh has no mixes. A session at least shows its name to no carrier.
   return hiding?.wantsMixes(to) ? 'direct' : asked
 }

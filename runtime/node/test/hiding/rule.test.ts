@@ -36,6 +36,23 @@ test('mail that has waited since before a peer was hidden takes its route, and n
   assert.equal(paths.find(({ name }) => name === 'bundle')?.reason, 'it would show what is hidden')
 })
 
+test('mail that is written during a hide waits for it, and leaves if it fails', async () => {
+  const simulation = new Simulation({ seed: 1 })
+  const complete = <Value>(work: Promise<Value>) => simulation.complete(work, 120_000, 'the work')
+  // Two members are too few for a route.
+  const agents = await privateSwarm(simulation, { names: ['ann', 'eva'] })
+  const [ann, eva] = [...agents.values()] as [NodeAgent, NodeAgent]
+  const arrived: unknown[] = []
+  eva.handle('json', ({ payload }) => void arrived.push(payload))
+  const hiding = ann.network.onion.hide(eva.id)
+  const during = ann.mail.send(eva.id, 'json', 'during')
+  assert.equal(ann.mail.explain(eva.id).paths.find(({ name }) => name === 'direct')?.isOpen, false)
+  await assert.rejects(complete(hiding))
+  await complete(Promise.all([during, ann.mail.send(eva.id, 'json', 'after')]))
+  await simulation.advance(100)
+  assert.deepEqual(arrived, ['during', 'after'])
+})
+
 test('a dead letter that was to take the mixes takes them when it is revived, also after a restart', async () => {
   const simulation = new Simulation({ seed: 2 })
   const complete = <Value>(work: Promise<Value>) => simulation.complete(work, 120_000, 'the work')
