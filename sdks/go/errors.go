@@ -28,6 +28,10 @@ type Error struct {
 	Message string `json:"message"`
 	// Kind is recoverable, protocol, usage or fatal.
 	Kind string `json:"kind"`
+	// Reason tells the cases of one code apart. Most errors have none.
+	Reason string `json:"reason,omitempty"`
+	// Data has the texts, numbers and booleans that belong to Reason.
+	Data map[string]any `json:"data,omitempty"`
 }
 
 func (e *Error) Error() string { return e.Code + ": " + e.Message }

@@ -167,6 +167,7 @@ function codeAndMessage(error: unknown): { readonly code: string; readonly messa
   const { code } = error as { readonly code?: unknown }
   const shown = typeof code === 'string' ? code : 'INTERNAL'
   // Messages of system errors begin with their code.
+  // biome-ignore lint/plugin: the text is that of Node.js
   const message = error.message.startsWith(`${shown}: `)
     ? error.message.slice(shown.length + 2)
     : error.message

@@ -76,6 +76,7 @@ export class NatsServerConnection implements BrokerConnection {
       if (status.type === 'staleConnection') this.#reason = 'it does not answer in time'
       if (status.type !== 'error') continue
       const { error } = status
+      // biome-ignore lint/plugin: the text is that of NATS
       if (/maximum subscriptions/i.test(error.message)) this.#excess = error
       else if (!(error instanceof PermissionViolationError)) this.#reason = describeError(error)
       else if (error.operation === 'publish')

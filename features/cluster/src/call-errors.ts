@@ -11,8 +11,8 @@ export function foreignLock(): NodeError {
   return refusal('option "lock"', 'pass what cluster.lock of the same agent has returned')
 }
 
-export function clusterFault(message: string): NodeError {
-  return new NodeError('NODE_CLUSTER', message, { kind: 'usage' })
+export function clusterFault(message: string, reason?: string): NodeError {
+  return new NodeError('NODE_CLUSTER', message, { kind: 'usage', reason })
 }
 
 /** Throws `NODE_CLUSTER`. */

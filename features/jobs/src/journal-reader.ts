@@ -74,7 +74,12 @@ export class JournalReader {
     const ask = this.#openAsk(journal, wait)
     const { type, from, choices } = ask
     if (!isChoice(choices, value))
-      throw jobError('JOB_INPUT', `the wait "${wait.name}" takes only ${choicesText(choices)}`)
+      throw jobError(
+        'JOB_INPUT',
+        `the wait "${wait.name}" takes only ${choicesText(choices)}`,
+        undefined,
+        { reason: 'no_such_choice' },
+      )
     const addressee = { id, task: journal.task }
     const message = await signMessage(
       addressee,

@@ -50,7 +50,9 @@ export class Retrier {
       options.timeoutMs === undefined && backend.meter ? new CallProgress(backend) : undefined
     return await this.#repeat(call, { signal, timeoutMs, progress }, (last) => {
       const why = last?.message ?? `the keeper of the queue has not answered in ${timeoutMs} ms`
-      return jobError('JOB_UNREACHABLE', why + doubt, last)
+      return jobError('JOB_UNREACHABLE', why + doubt, last, {
+        reason: doubt ? 'in_doubt' : undefined,
+      })
     })
   }
 

@@ -2,7 +2,7 @@
 // routers of both sides (docs/guides/nat-traversal.md). The side that has dialled makes an offer in the session, the
 // other answers with its own, and both probe. The session then moves without losing a message.
 
-import { type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
+import { hasReason, type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
 import type { PeerEvent } from '@myelin/connections'
 import { type Family, ipEndpointOf, isIndirect, isProbed, Refusal } from '@myelin/connections'
 import { hkdfExtract, wipe } from '@myelin/crypto'
@@ -151,9 +151,8 @@ export class HolePunching implements AgentNat, Disposable {
         // The peer's own attempt may have succeeded meanwhile.
         const session = this.#sessionWith(peer)
         if (this.#closing.signal.aborted || (session && !isIndirect(session))) return
-        const reason = reasonOf(error)
-        if (reason.endsWith(hasPrecedence)) break
-        this.#note(peer, { isOpen: false, reason })
+        if (hasReason(error, 'attempt_running')) break
+        this.#note(peer, { isOpen: false, reason: reasonOf(error) })
       }
     }
     this.#retryLater(peer)
@@ -201,7 +200,8 @@ export class HolePunching implements AgentNat, Disposable {
     // An onion route hides the addresses of this agent, and an offer would reveal them.
     if (session === undefined || !isIndirect(session))
       throw new Refusal('the session leads through no tunnel and no relay')
-    if (this.#trying === peer && agent.id < peer) throw new Refusal(hasPrecedence)
+    if (this.#trying === peer && agent.id < peer)
+      throw new Refusal(hasPrecedence, { reason: 'attempt_running' })
     if (this.#answering.has(peer) || this.#answering.size >= limits.offersMax)
       throw new Refusal('too many attempts are running')
     this.#answering.add(peer)

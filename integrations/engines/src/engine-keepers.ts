@@ -1,7 +1,7 @@
 // Lets an engine keep mail for agents that cannot be reached, as one of the keepers that
 // `sealedPath` tries.
 
-import { type Clock, hexEncode } from '@myelin/base'
+import { type Clock, hasReason, hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import {
   type MailKeepers,
@@ -11,7 +11,6 @@ import {
   RecordSearch,
   tooLargeForPath,
 } from '@myelin/mail'
-import { EngineError } from './errors.ts'
 import type { MailEngine } from './mail-engine.ts'
 
 /**
@@ -26,10 +25,7 @@ export function engineKeepers(engine: MailEngine, book: RecordBook, clock: Clock
       // Each sealing of the same mails gives another envelope, so the id is made of the mails and
       // not of the envelope.
       await engine.keep(to, hexEncode(parcelIdOf(entries)), sealed).catch((error: unknown) => {
-        const isFull = error instanceof EngineError && error.code === 'ENGINE_FULL'
-        throw isFull && /max_payload|max_msg_size/.test(error.message)
-          ? tooLargeForPath(error.message)
-          : error
+        throw hasReason(error, 'too_large') ? tooLargeForPath(error.message) : error
       })
     },
   }

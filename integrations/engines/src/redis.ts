@@ -208,8 +208,8 @@ class RedisEngine implements MailEngine {
     await this.#readStore()
   }
 
-  #disconnected({ message }: EngineError): void {
-    this.#trouble.disconnected(message.replace(/^Redis at .*? (?:answer|used): /, ''))
+  #disconnected({ message, data }: EngineError): void {
+    this.#trouble.disconnected(`${data?.problem ?? message}`)
     if (this.#wasOpen) this.#changed()
   }
 

@@ -322,13 +322,18 @@ function optionsOf(path: string): DatabaseOptions {
     access: 'one-writer',
     format: { schema, migrations, unknown: (found) => unknownFormat(path, found) },
     pragmas: 'PRAGMA synchronous = FULL; PRAGMA secure_delete = ON',
-    inUse: (cause) => auditError(inUse, cause),
+    inUse: (cause) =>
+      new NodeError('NODE_AUDIT', inUse, { kind: 'usage', cause, reason: 'in_use' }),
   }
 }
 
 function checkpoint(database: Database): void {
   if (!database.checkpoint())
-    throw auditError('another process keeps reading the audit log; try again later')
+    throw new NodeError(
+      'NODE_AUDIT',
+      'another process keeps reading the audit log; try again later',
+      { kind: 'usage', reason: 'in_use' },
+    )
 }
 
 function unknownFormat(path: string, found: number): NodeError {

@@ -1,6 +1,6 @@
 // The error class of the command line. `CLI_USAGE` ends the process with 2, every other error with 1.
 
-import { MyelinError } from '@myelin/base'
+import { type ErrorReason, MyelinError } from '@myelin/base'
 
 export type CliErrorCode =
   /** The command line itself is wrong: command, option or argument. */
@@ -30,12 +30,17 @@ export class CliError extends MyelinError<CliErrorCode> {
   readonly unknown: UnknownName | undefined
 
   constructor(code: CliErrorCode, message: string, parts: CliErrorParts = {}) {
-    super(code, message, { kind: 'usage', cause: parts.cause })
+    super(code, message, {
+      kind: 'usage',
+      cause: parts.cause,
+      reason: parts.reason,
+      data: parts.data,
+    })
     this.unknown = parts.unknown
   }
 }
 
-export interface CliErrorParts {
+export interface CliErrorParts extends ErrorReason {
   readonly unknown?: UnknownName | undefined
   readonly cause?: unknown
 }

@@ -17,6 +17,10 @@ export interface ConfigurationFault {
   /** What a correct value looks like. */
   readonly expected: string
   readonly origin: Origin
+  /** Set for the faults that code tells apart. */
+  readonly reason?: 'unknown_setting' | 'no_group'
+  /** The other user who owns the file. */
+  readonly ownerUid?: number | undefined
 }
 
 /** Formats a fault as one line: `log.level: "loud" is not allowed; expected one of … (file myelin.toml)`. */

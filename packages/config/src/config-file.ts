@@ -58,7 +58,8 @@ export async function readConfigurationFile(written: string): Promise<ReadConfig
     // there that never ends. A file of this user in a folder of this user, or in a sticky folder,
     // cannot be replaced in between.
     const writer = await foreignWriterOf(path)
-    if (writer !== undefined) return refuse(path, writer.problem, writerExpected(writer.mend))
+    if (writer !== undefined)
+      return refuse(path, writer.problem, writerExpected(writer.mend), writer.ownerUid)
     bytes = await readBounded(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
@@ -86,10 +87,18 @@ function writerExpected(mend: string): string {
   return `a file that only you and root can write; check its content, then run: ${mend}`
 }
 
-function refuse(name: string, problem: string, expected: string): ReadConfigurationFile {
+function refuse(
+  name: string,
+  problem: string,
+  expected: string,
+  ownerUid?: number,
+): ReadConfigurationFile {
+  const owner = ownerUid === undefined ? {} : { ownerUid }
   return {
     ok: false,
-    faults: [{ path: '', problem: oneLine(problem), expected, origin: { kind: 'file', name } }],
+    faults: [
+      { path: '', problem: oneLine(problem), expected, origin: { kind: 'file', name }, ...owner },
+    ],
   }
 }
 

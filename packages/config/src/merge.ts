@@ -121,7 +121,13 @@ function addTable(
 ): void {
   if (!isPlainObject(table)) {
     const problem = `${quote(table)} is not a group of settings`
-    draft.faults.add({ path: prefix.slice(0, -1), problem, expected: 'a table', origin })
+    draft.faults.add({
+      path: prefix.slice(0, -1),
+      problem,
+      expected: 'a table',
+      origin,
+      reason: 'no_group',
+    })
     return
   }
   for (const name of Object.keys(table)) {
@@ -160,6 +166,7 @@ function addEnvironment(
       draft.faults.add({
         path: name,
         problem: 'is not a setting',
+        reason: 'unknown_setting',
         expected: nearest ?? 'a variable of the reference, such as MYELIN_LOG__LEVEL',
         origin,
       })
@@ -216,6 +223,7 @@ function addUnknown(
   draft.faults.add({
     path: printable(path),
     problem: 'is not a setting',
+    reason: 'unknown_setting',
     expected: nearest ?? 'a setting of the reference',
     origin,
   })

@@ -66,6 +66,7 @@ export function parseYaml(source: ConfigurationText): SyntaxResult {
 function findError(document: Document, text: string): SyntaxFault | undefined {
   const [error] = [...document.errors, ...document.warnings]
   if (error === undefined) return undefined
+  // biome-ignore lint/plugin: the text is that of the package yaml
   if (error.message.includes('call stack')) {
     return { ok: false, fault: 'config_not_allowed', detail: 'the nesting is too deep' }
   }

@@ -326,7 +326,16 @@ export class Connections {
     const nowMs = this.#parts.environment.clock.monotonicMs()
     const [durationMs, silentMs] = [nowMs - link.openedMs, nowMs - session.heardMs]
     const { code, message: reason } = error
-    this.events.tell({ kind: 'disconnected', agent, durationMs, silentMs, stats, code, reason })
+    this.events.tell({
+      kind: 'disconnected',
+      agent,
+      durationMs,
+      silentMs,
+      stats,
+      code,
+      reason,
+      ...(error.reason && { errorReason: error.reason }),
+    })
     this.pool.ended()
     if (this.links.get(agent) === undefined) this.keeper.ended(agent, error.code, error.message)
     this.#parts.changed(agent)

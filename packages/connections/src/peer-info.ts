@@ -102,4 +102,6 @@ export type PeerEvent =
       readonly stats: SessionStats
       readonly code: string
       readonly reason: string
+      /** The `reason` of the session's error, such as `evicted` or `peer_stopped`. */
+      readonly errorReason?: string
     }

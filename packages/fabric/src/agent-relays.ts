@@ -5,7 +5,7 @@
 //   relay-keep    a parcel → signed receipts         relay-mail    sealed mail → nothing: the recipient has it
 //   relay-record  an agent's key (32) → its newest peer record, or nothing
 
-import { type Clock, describeError, ok } from '@myelin/base'
+import { type Clock, describeError, hasReason, ok } from '@myelin/base'
 import type { KnownPeer } from '@myelin/connections'
 import {
   FabricError,
@@ -87,7 +87,7 @@ export function handOverBy(agent: Pick<Agent, 'request'>) {
       await agent.request(to, mailTypeName, sealed, { stallMs: relayAnswerMs })
     } catch (error) {
       const isRefused = error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED'
-      if (isRefused && !error.message.includes('mail_no_room')) throw new Refusal(error.message)
+      if (isRefused && error.reason !== 'mail_no_room') throw new Refusal(error.message)
       if (isTooLarge(error)) throw new Refusal(describeError(error))
       throw error
     }
@@ -106,7 +106,7 @@ export function fetchFromRelays(
 ): Disposable {
   return agent.handle<Uint8Array>(mailTypeName, async ({ payload, from }) => {
     const fault = await take(payload, from)
-    if (fault !== undefined) throw new Refusal(fault)
+    if (fault !== undefined) throw new Refusal(fault, { reason: fault })
     return new Uint8Array(0)
   })
 }
@@ -146,7 +146,7 @@ export function relayKeepers({ agent, book, relays, clock }: RelayKeepersParts):
       } catch (error) {
         const fact = `relay ${relay} does not take ${parcel.sealed.length} bytes`
         if (isTooLarge(error)) throw tooLargeForPath(`${fact} (its limits.messageBytesMax)`)
-        if (!describeError(error).includes('relay_mail_too_large')) throw error
+        if (!hasReason(error, 'relay_mail_too_large')) throw error
         throw tooLargeForPath(`${fact} (its limits under relay)`)
       }
     },

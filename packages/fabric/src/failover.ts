@@ -1,10 +1,17 @@
 // Sends a request to one of several peers, and to the next if that one cannot take it. A request that
 // a handler may have begun goes to no other peer, unless the caller has said that it is repeatable.
 
-import { type Clock, isError, MyelinError, RecentMap, stoppable, withDeadline } from '@myelin/base'
+import {
+  type Clock,
+  hasReason,
+  MyelinError,
+  RecentMap,
+  stoppable,
+  withDeadline,
+} from '@myelin/base'
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { RequestFailure, type RequestOptions } from '@myelin/session'
+import type { RequestOptions } from '@myelin/session'
 import type { Fabric } from './fabric.ts'
 import {
   failoverAvoidedMax,
@@ -13,7 +20,6 @@ import {
   requestTimeoutMs,
 } from './limits.ts'
 import type { Subject } from './messages/audience.ts'
-import { closingText, notStartedText } from './messages/deliverable.ts'
 import type { MessageOptions, Received } from './messages/message.ts'
 
 /** The peers among which one request may choose. */
@@ -204,11 +210,10 @@ function mayGoElsewhere(
   const code = codeOf(error)
   if (refusals.test(code) || notConnected.test(code)) return true
   if (overloads.test(code)) return !isSticky
-  const cause = isError(error) ? error.cause : undefined
-  const text = cause instanceof RequestFailure ? cause.remoteMessage : undefined
-  // A handler that has begun can end with this code too, so only the text says that none has.
-  if (code === 'FABRIC_NO_HANDLER' && text === notStartedText) return true
-  const isLost = losses.test(code) || (code === 'FABRIC_HANDLER_FAILED' && text === closingText)
+  // A handler that has begun can end with this code too, so only the reason says that none has.
+  if (code === 'FABRIC_NO_HANDLER' && hasReason(error, 'not_started')) return true
+  const isLost =
+    losses.test(code) || (code === 'FABRIC_HANDLER_FAILED' && hasReason(error, 'closing'))
   return isLost && options.isRepeatable === true
 }
 

@@ -22,7 +22,8 @@ export type { MethodTypes } from '@myelin/command'
 export { answerMs } from './answer-time.ts'
 export { registerBytes } from './byte-types.ts'
 export { doorLocksOf, type HeldLock, lockOption } from './control/door-locks.ts'
-export { parameterFault, peerFault, quoted } from './control/faults.ts'
+export { reasonOfFault } from './control/earlier-faults.ts'
+export { notRunningFault, parameterFault, peerFault, quoted } from './control/faults.ts'
 export type {
   CallBasics,
   CallValues,

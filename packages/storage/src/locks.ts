@@ -11,7 +11,7 @@ import { explain, faultKindOf } from './faults.ts'
  */
 export function lockDatabase(
   path: string,
-  inUse = (cause: unknown): Error => new Error('another process has it open', { cause }),
+  inUse = (cause: unknown): Error => inUseError(cause),
   waitMs = 0,
 ): Disposable {
   return lockBeside(path, inUse, waitMs)
@@ -28,4 +28,9 @@ export function lockBeside(path: string, inUse: (cause: unknown) => Error, waitM
     lock.close()
     throw faultKindOf(cause) === 'in-use' ? inUse(cause) : explain(`${path}.lock`, cause)
   }
+}
+
+/** Not a `MyelinError`, since its caller names the store and chooses the code. */
+function inUseError(cause: unknown): Error {
+  return Object.assign(new Error('another process has it open', { cause }), { reason: 'in_use' })
 }

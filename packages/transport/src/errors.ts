@@ -52,35 +52,46 @@ export function systemCode(error: unknown): string | undefined {
   return typeof code === 'string' ? code : undefined
 }
 
+/** `what` names the attempt, such as `cannot dial /ip4/…`. `data.problem` is the message without it. */
+export function attemptError(
+  code: TransportErrorCode,
+  what: string,
+  problem: string,
+  details: ErrorDetails,
+): TransportError {
+  return transportError(code, `${what}: ${problem}`, { ...details, data: { problem } })
+}
+
+/** What has gone wrong, for a message that names the attempt itself. */
+export function problemOf(error: unknown): string {
+  const { data, message } = error as TransportError
+  return `${data?.problem ?? message}`
+}
+
 export function abortedError(what: string, reason: unknown): TransportError {
-  return transportError('TRANSPORT_ABORTED', `${what}: the caller's signal aborted it`, {
-    cause: reason,
-    kind: 'recoverable',
-  })
+  const details = { cause: reason, kind: 'recoverable' } as const
+  return attemptError('TRANSPORT_ABORTED', what, "the caller's signal aborted it", details)
 }
 
 export function timeoutError(what: string): TransportError {
-  return transportError(timeout.code, `${what}: ${timeout.reason} (ETIMEDOUT)`, {
-    kind: timeout.kind,
-  })
+  return attemptError(timeout.code, what, `${timeout.reason} (ETIMEDOUT)`, { kind: timeout.kind })
 }
 
 export function resetError(what: string): TransportError {
-  return transportError('TRANSPORT_RESET', `${what}: ${reset.reason}`, { kind: 'recoverable' })
+  return attemptError('TRANSPORT_RESET', what, reset.reason, { kind: 'recoverable' })
 }
 
 /** The peer broke the protocol. `reason` contains the fault and the remedy. */
 export function protocolError(what: string, reason: string): TransportError {
-  return transportError('TRANSPORT_PROTOCOL', `${what}: ${reason}`, { kind: 'protocol' })
+  return attemptError('TRANSPORT_PROTOCOL', what, reason, { kind: 'protocol' })
 }
 
 export function handshakeError(what: string, reason: string, cause?: unknown): TransportError {
-  const message = `${what}: ${reason}`
-  return transportError('TRANSPORT_HANDSHAKE', message, { cause, kind: 'protocol' })
+  return attemptError('TRANSPORT_HANDSHAKE', what, reason, { cause, kind: 'protocol' })
 }
 
 export function untrustedError(what: string, reason: string): TransportError {
-  return transportError('TRANSPORT_UNTRUSTED', `${what}: ${reason}`, { kind: 'usage' })
+  return attemptError('TRANSPORT_UNTRUSTED', what, reason, { kind: 'usage' })
 }
 
 export function optionError(message: string, cause?: unknown): TransportError {

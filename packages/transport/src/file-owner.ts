@@ -14,6 +14,8 @@ export interface ForeignWriter {
   readonly problem: string
   /** A shell command that corrects it. */
   readonly mend: string
+  /** Set if the file or its folder belongs to that user. */
+  readonly ownerUid?: number
 }
 
 /** Options for checking a file. */
@@ -127,7 +129,7 @@ async function isInContainer(): Promise<boolean> {
 
 function foreignOwner(path: string, info: Stats, judge: Judge, option = ''): ForeignWriter {
   const problem = `belongs to another user (${ownerOf(info)})`
-  return { problem, mend: `chown ${option}${judge.uid} ${shellWord(path)}` }
+  return { problem, mend: `chown ${option}${judge.uid} ${shellWord(path)}`, ownerUid: info.uid }
 }
 
 function ownerOf({ uid, gid, mode }: Stats): string {

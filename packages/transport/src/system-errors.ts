@@ -1,6 +1,13 @@
 // Translates the errors of Node.js and the operating system. A web page has none, and does not load this.
 
-import { reset, type SystemFault, systemCode, TransportError, timeout } from './errors.ts'
+import {
+  attemptError,
+  reset,
+  type SystemFault,
+  systemCode,
+  TransportError,
+  timeout,
+} from './errors.ts'
 
 const refused: SystemFault = {
   code: 'TRANSPORT_REFUSED',
@@ -145,7 +152,7 @@ export function transportErrorOf(cause: unknown, what: string): TransportError {
   const name = systemCode(cause)
   const fault = faultOf(name)
   const suffix = name === undefined ? '' : ` (${name})`
-  return new TransportError(fault.code, `${what}: ${fault.reason}${suffix}`, {
+  return attemptError(fault.code, what, fault.reason + suffix, {
     cause,
     kind: fault.kind,
   })

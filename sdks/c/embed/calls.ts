@@ -4,7 +4,7 @@ import { withDeadline } from '@myelin/base'
 import type { Fields } from '@myelin/base/check'
 import { systemClock as clock } from '@myelin/base/system'
 import type { PeerInfo } from '@myelin/fabric'
-import { type CallBasics, parameterFault } from '@myelin/feature'
+import type { CallBasics } from '@myelin/feature'
 import { jsonCall, packedCall } from '@myelin/feature/calls'
 import { groupControl } from '../../../features/groups/src/feature/control.ts'
 import { vaultControl } from '../../../features/vault/src/feature/control.ts'
@@ -112,7 +112,7 @@ export function methodFor(
     check,
     run: async (signal) => {
       const problem = checkParams(name, method.schema, params)
-      if (problem !== undefined) throw parameterFault(problem)
+      if (problem !== undefined) throw problem
       return await method.run(params as never, callOf(app, { signal, connection, values }))
     },
     encode: (result) => {

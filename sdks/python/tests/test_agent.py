@@ -40,6 +40,20 @@ class Pair(unittest.IsolatedAsyncioTestCase):
         self.alice = await self.enterAsyncContext(myelin.Agent(self.folder / "alice"))
         self.bob = await self.enterAsyncContext(myelin.Agent(self.folder / "bob"))
 
+    async def test_a_refusal_has_a_reason_and_data(self):
+        def refuse(message):
+            raise myelin.Refused("sold out", reason="out_of_stock", data={"left": 0, "shop": object()})
+
+        await self.bob.handle("order", refuse)
+        with self.assertRaises(MyelinError) as caught:
+            await self.alice.request("bob", "order")
+        self.assertEqual((caught.exception.reason, caught.exception.data), ("out_of_stock", {"left": 0}))
+
+    async def test_an_agent_that_cannot_start_gives_its_code(self):
+        with self.assertRaises(MyelinError) as caught:
+            await myelin.Agent(self.folder / "carol", settings={"no.such": 1}).start()
+        self.assertEqual(caught.exception.data, {"code": "CLI_CONFIGURATION"})
+
     async def test_requests_are_answered_by_functions(self):
         async def add(message):
             return {"sum": sum(message.value)}

@@ -1,5 +1,5 @@
 use crate::frame::{Frame, FAIL};
-use crate::json::{field, quote};
+use crate::json::{field, member, quote};
 use std::fmt;
 use std::time::Duration;
 
@@ -15,6 +15,8 @@ pub struct Error {
     /// What is wrong, and often what to do about it.
     pub message: String,
     kind: &'static str,
+    /// The JSON that the agent has sent, if it is the agent's error.
+    fault: String,
     /// Set by [`Error::released`].
     pub(crate) delay: Option<Duration>,
 }
@@ -43,11 +45,22 @@ impl Error {
         }
     }
 
+    /// Tells the cases of one code apart. Most errors have none.
+    pub fn reason(&self) -> Option<String> {
+        field(&self.fault, "reason")
+    }
+
+    /// The JSON text of an object with the values that belong to the reason.
+    pub fn data(&self) -> Option<&str> {
+        member(&self.fault, "data")
+    }
+
     pub(crate) fn new(code: &str, message: &str) -> Error {
         Error {
             code: code.to_owned(),
             message: message.to_owned(),
             kind: "recoverable",
+            fault: String::new(),
             delay: None,
         }
     }
@@ -72,7 +85,10 @@ impl Error {
     pub(crate) fn read(payload: &[u8]) -> Error {
         let json = String::from_utf8_lossy(payload);
         match field(&json, "code") {
-            Some(code) => Error::new(&code, &field(&json, "message").unwrap_or_default()),
+            Some(code) => Error {
+                fault: json.to_string(),
+                ..Error::new(&code, &field(&json, "message").unwrap_or_default())
+            },
             None => Error::new("DOOR_PROTOCOL", "the agent sent an error without a code"),
         }
     }

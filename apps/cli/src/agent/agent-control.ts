@@ -136,7 +136,11 @@ function wrap(control: Control, { isDaemon, up, close }: Reach): AgentControl {
     } catch (error) {
       const isParameter = error instanceof MyelinError && error.code === 'NODE_CONTROL'
       if (!isParameter || error.kind !== 'usage') throw error
-      throw usageError(error.message.replace(/myelin up$/, () => up))
+      throw usageError(
+        error.reason === 'not_running'
+          ? error.message.slice(0, -'myelin up'.length) + up
+          : error.message,
+      )
     }
   }
   return {

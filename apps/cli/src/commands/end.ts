@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { builtInFeatures } from '@myelin/agent/features'
+import { hasReason } from '@myelin/base'
 import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
 import { openAgentControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
@@ -36,7 +37,7 @@ export const end = defineCommand({
     await using control = await openAgentControl(settings)
     // The agent of a program may have features that this command does not know.
     await control.call('feature-end', { name }, signal).catch((error: Error) => {
-      throw error.message.startsWith('there is no feature') ? usageError(unknown) : error
+      throw hasReason(error, 'unknown_feature') ? usageError(unknown) : error
     })
     const kept = stores.flatMap(({ path, outlivesEnd }) =>
       outlivesEnd && existsSync(join(settings.home, path)) ? [path] : [],

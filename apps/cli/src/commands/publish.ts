@@ -84,7 +84,7 @@ export const publish = defineCommand({
 /** The error of the fabric suggests an API option. Here the message suggests a command instead. */
 function unheard(error: unknown, topic: string): unknown {
   if (!(error instanceof MyelinError) || error.code !== 'FABRIC_NO_SUBSCRIBER') return error
-  const [fault = ''] = error.message.split('; publish with ')
+  const fault = error.data?.problem ?? error.message
   const mend = `start a subscriber first: myelin subscribe ${shellWord(topic)}`
   return new MyelinError(error.code, `${fault}; ${mend}`, { kind: error.kind, cause: error })
 }

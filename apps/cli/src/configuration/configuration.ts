@@ -126,7 +126,9 @@ export async function configurationError(
   const { describeFault } = await import('@myelin/node')
   const count = faults.length === 1 ? 'one error' : `${faults.length} errors`
   const lines = faults.map((fault) => `  ${describeFault(fault)}`)
-  return new CliError('CLI_CONFIGURATION', [`${what} has ${count}`, ...lines].join('\n'))
+  const uid = faults.find(({ ownerUid }) => ownerUid !== undefined)?.ownerUid
+  const why = uid === undefined ? {} : { reason: 'foreign_owner', data: { uid } }
+  return new CliError('CLI_CONFIGURATION', [`${what} has ${count}`, ...lines].join('\n'), why)
 }
 
 /** The named files, or MYELIN_CONFIG, or `myelin.toml` if it exists. */

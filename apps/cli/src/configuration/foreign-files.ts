@@ -39,7 +39,7 @@ export async function findForeignFiles(loaded: {
     const problem = `${JSON.stringify(file)} ${writer.problem}`
     const expected = `a file that only you and root can write; check its content, then run: ${writer.mend}`
     const origin = loaded.origins.get(path) ?? { kind: 'default', name: '' }
-    return [{ path, problem, expected, origin }]
+    return [{ path, problem, expected, origin, ownerUid: writer.ownerUid }]
   })
   return (await Promise.all(faults)).flat()
 }

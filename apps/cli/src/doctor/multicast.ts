@@ -19,18 +19,24 @@ const mdnsPort = 5353
  * machines would receive a packet or a join.
  */
 export async function examineMulticast(): Promise<Finding> {
-  const fault = await echo().then(() => undefined, describeError)
-  return judgeMulticast(fault, await multicastNetworks())
+  const error = await echo().then(
+    () => undefined,
+    (thrown: unknown) => thrown,
+  )
+  return judgeMulticast(error, await multicastNetworks())
 }
 
-/** `fault` says why this machine does not hear itself. `networks` are interfaces that claim multicast. */
-export function judgeMulticast(fault: string | undefined, networks: readonly string[]): Finding {
+/** `error` says why this machine does not hear itself. `networks` are interfaces that claim multicast. */
+export function judgeMulticast(error: unknown, networks: readonly string[]): Finding {
   const about = 'multicast'
   const others = networks.length === 0 ? '' : `; not tried, but switched on: ${networks.join(', ')}`
-  if (fault === undefined)
+  if (error === undefined)
     return { about, state: 'ok', says: `agents on this machine can find each other${others}` }
-  const says = `agents on this machine may not find each other (${fault})${others}`
-  const isOff = process.platform === 'linux' && networks.length === 0 && !fault.includes('IN_USE')
+  const says = `agents on this machine may not find each other (${describeError(error)})${others}`
+  const isOff =
+    process.platform === 'linux' &&
+    networks.length === 0 &&
+    Object(error).code !== 'TRANSPORT_IN_USE'
   const mend = isOff
     ? 'sudo ip link set lo up multicast on && sudo ip route add 224.0.0.0/4 dev lo'
     : 'add peers with --peer or discovery.bootstrap'

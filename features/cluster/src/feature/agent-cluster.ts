@@ -341,7 +341,7 @@ export class Cluster implements FeatureDuties {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new NodeError('NODE_CLUSTER', 'the agent is closed'))
+    this.#closing.abort(new NodeError('NODE_CLUSTER', 'the agent is closed', { reason: 'closed' }))
     this.#gossip[Symbol.dispose]()
     await this.#locks.settle()
     await this.#life.seat.close()

@@ -41,7 +41,7 @@ export async function nextChanges(params: Method['params'], call: Call): Promise
     if (read.status === 'rejected' || read.value.done === true) {
       // The next call hears of the end.
       if (changes.length > 0) break
-      throw read.status === 'rejected' ? read.reason : clusterFault('the agent is closed')
+      throw read.status === 'rejected' ? read.reason : clusterFault('the agent is closed', 'closed')
     }
     reader.pending = undefined
     const { value, ...change } = read.value.value

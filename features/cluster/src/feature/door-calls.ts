@@ -54,7 +54,7 @@ export const doorCalls: MethodCalls<
     const changes = await running.follow({ ...options, signal })
     return (async function* () {
       yield* changes
-      throw clusterFault('the agent is closed')
+      throw clusterFault('the agent is closed', 'closed')
     })()
   },
   'door/cluster-cursor': async (_params, { running }) => ({ cursor: await running.cursor() }),

@@ -110,7 +110,7 @@ export async function openExternalStore(
       if (!isOut)
         return [{ check: 'store', state: 'ok', says: `the cluster is kept at ${values.place}` }]
       const says = `nothing is decided: ${outage.reason}`
-      const mend = outage.reason.startsWith('CONSENSUS_REFUSED')
+      const mend = outage.isRefused
         ? 'put that right at the server, or name another login with: myelin cluster move ADDRESS'
         : `start ${values.place}; if it has moved, run: myelin cluster move ADDRESS`
       return [{ check: 'store', state: 'fault', says, mend }]

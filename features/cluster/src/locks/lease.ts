@@ -71,7 +71,9 @@ export class Lease {
   lose(): void {
     if (this.#isOver) return
     this.#stop()
-    this.#lost.abort(new NodeError('NODE_CLUSTER', `the lock "${this.#key}" is lost`))
+    this.#lost.abort(
+      new NodeError('NODE_CLUSTER', `the lock "${this.#key}" is lost`, { reason: 'lock_lost' }),
+    )
   }
 
   release(): void {

@@ -1,6 +1,6 @@
 // The control method of the dashboard.
 
-import { parameterFault } from '@myelin/feature'
+import { notRunningFault } from '@myelin/feature'
 import {
   controlOf,
   type MethodDeclarations,
@@ -27,6 +27,6 @@ export type DashboardMethods = MethodsOf<typeof dashboardMethods>
 export const dashboardControl = controlOf<typeof dashboardMethods, Call>(dashboardMethods, {
   dashboard: async (_params, { service }) => {
     if (service !== undefined) return { url: await service.link() }
-    throw parameterFault('this agent is not running as a service; start it with: myelin up')
+    throw notRunningFault()
   },
 })

@@ -115,7 +115,10 @@ export class GroupDatabase implements GroupStore, Disposable {
     }
     // A later write must not count as a failure of the disk, whose retry would open the file again.
     this.#isClosed = true
-    this.#failure = new NodeError('NODE_GROUPS', 'the agent is closed', { kind: 'usage' })
+    this.#failure = new NodeError('NODE_GROUPS', 'the agent is closed', {
+      kind: 'usage',
+      reason: 'closed',
+    })
     this.#open[Symbol.dispose]()
   }
 

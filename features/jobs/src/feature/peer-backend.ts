@@ -1,6 +1,6 @@
 // The queues of another agent. One stream carries all calls, and ends when it is idle.
 
-import { MyelinError, type Timer } from '@myelin/base'
+import { hasReason, MyelinError, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
@@ -21,7 +21,7 @@ import { type ManagedBackend, operationsBy } from '../keeper/queue-operations.ts
 import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'
-import { isUnknownCall, type RpcStream } from '../rpc/rpc-stream.ts'
+import type { RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { resourceOf, submitType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
@@ -65,7 +65,7 @@ export class PeerBackend implements ManagedBackend {
     try {
       return await this.#call(calls.submitKeyed, order, order)
     } catch (error) {
-      if (!isUnknownCall(error)) throw error
+      if (!hasReason(error, 'unknown_method')) throw error
     }
     // A keeper of 0.4.0 shares only the keys of schedules, and only if it gets their id.
     if (schedule !== undefined && !(await succeeds(this.status(id), 'JOB_UNKNOWN'))) {

@@ -1,6 +1,6 @@
 // An answer that a person has typed. It is parsed as JSON, but a choice such as 1 or true is text.
 
-import { MyelinError } from '@myelin/base'
+import { hasReason } from '@myelin/base'
 
 /** `word` is what was typed. A wait with choices refuses any other value before it is stored. */
 export async function answerTyped(
@@ -10,9 +10,7 @@ export async function answerTyped(
   try {
     await send(value)
   } catch (error) {
-    const isNoChoice =
-      error instanceof MyelinError && error.code === 'JOB_INPUT' && /takes only/.test(error.message)
-    if (!isNoChoice || word === undefined || word === value) throw error
+    if (!hasReason(error, 'no_such_choice') || word === undefined || word === value) throw error
     await send(word)
   }
 }

@@ -4,7 +4,7 @@
 // more is accepted, and the file has to be opened again to learn what it holds.
 
 import type { SQLInputValue } from 'node:sqlite'
-import { describeError } from '@myelin/base'
+import { describeError, readReason } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { Database, GroupCommit } from '@myelin/storage'
 import { type JobFilter, type JobState, jobStates } from '../backend.ts'
@@ -309,5 +309,6 @@ function storeError(verb: string, path: string | undefined, cause: unknown): Job
     'JOB_STORE',
     `the jobs ${where} cannot be ${verb}: ${describeError(cause)}`,
     cause,
+    readReason(cause),
   )
 }

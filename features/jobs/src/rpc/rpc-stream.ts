@@ -20,14 +20,10 @@ import { Frames } from './frames.ts'
 import { type Fault, faultField } from './records.ts'
 
 const kinds = { answer: 255, fault: 254, abandon: 253 } as const
-/** Callers recognise it by its text. */
+/** A fault has no reason on the wire, so this text is part of the protocol. */
 const unknownCall: Fault = {
   code: 'JOB_PROTOCOL',
   message: 'the agent does not know this call; upgrade it',
-}
-
-export function isUnknownCall(error: unknown): boolean {
-  return error instanceof JobError && error.message === unknownCall.message
 }
 
 /** What a stream needs of the stream of a session. */
@@ -268,7 +264,7 @@ export class RpcStream {
     const fault = kind === kinds.fault ? readField(faultField, reader)?.value : undefined
     const answer = kind === kinds.answer ? readField(open.result, reader) : undefined
     if (answer !== undefined) open.resolve(answer.value)
-    else if (fault !== undefined) open.reject(jobError(fault.code, fault.message))
+    else if (fault !== undefined) open.reject(errorOf(fault))
     else this.#broken()
     this.#open.delete(number)
   }
@@ -332,4 +328,9 @@ export class RpcStream {
     const message = `${this.#peer} has sent something that the protocol of jobs does not have`
     this.close(jobError('JOB_PROTOCOL', message), { isAbrupt: true })
   }
+}
+
+function errorOf({ code, message }: Fault): JobError {
+  const reason = message === unknownCall.message ? 'unknown_method' : undefined
+  return jobError(code, message, undefined, { reason })
 }

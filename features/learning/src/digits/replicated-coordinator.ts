@@ -119,7 +119,9 @@ class Replaced extends LearningError {
 /** Workers ask one coordinator after the other until one accepts them. */
 function refuseWorkers({ agent }: ReplicatedCoordinatorOptions): Disposable {
   return agent.handle('coordination', () => {
-    throw new Refusal('this coordinator is standing by; ask the next one')
+    throw new Refusal('this coordinator is standing by; ask the next one', {
+      reason: 'standing_by',
+    })
   })
 }
 

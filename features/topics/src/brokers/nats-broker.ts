@@ -2,7 +2,7 @@
 // `myelin.topics.SPACE.NAME`. A reader has a consumer without acknowledgements, which it replaces
 // whenever the numbers do not follow each other.
 
-import { describeError, emptyBytes } from '@myelin/base'
+import { describeError, emptyBytes, hasReason } from '@myelin/base'
 import {
   consumerSubject,
   decodeMessage,
@@ -27,9 +27,6 @@ import {
   type Start,
 } from '../log.ts'
 import type { Broker, ReadStream, SealedEntry, SealedPage } from './broker.ts'
-
-/** The settings that the link names when NATS refuses a size. */
-const lacksStorage = /max_file|disk_max_stream_bytes|insufficient storage/
 
 interface StreamInfo {
   readonly created: string
@@ -78,7 +75,7 @@ export class NatsBroker implements Broker {
     try {
       await this.#link.call({ subject: streamSubject('UPDATE', name), body })
     } catch (error) {
-      if (!lacksStorage.test(describeError(error))) throw error
+      if (!hasReason(error, 'storage_limit')) throw error
       // It would stay without a limit.
       if (isNew && (await this.#info(name))?.state.last_seq === 0) await this.delete(stream)
       const message = `NATS reserves the bytesMax of each topic, even while it is empty, and has no room for ${bytesMax} bytes; pass a lower bytesMax to topics.retain, or forget another topic (${describeError(error)})`

@@ -142,6 +142,7 @@ export class RedisLink implements Disposable {
       try {
         return await this[way](['EVALSHA', digest, ...this.#scriptKeys, ...words])
       } catch (error) {
+        // biome-ignore lint/plugin: the text is that of Redis
         if (!describeError(error).includes('NOSCRIPT')) throw error
       }
     return await this[way](['EVAL', script, ...this.#scriptKeys, ...words])

@@ -48,7 +48,7 @@ export function readFault(status: number, text: string): EtcdFault {
 export function errorOfFault(place: string, { status, code, message }: EtcdFault): Error {
   if (/has been compacted/.test(message)) return new Compacted(message)
   if (/too large|larger than max/.test(message) || status === 413)
-    return tooLarge(`the value is too large for etcd (${message}); raise its --max-request-bytes`)
+    return tooLarge(`the value is too large for etcd (${message})`, 'raise its --max-request-bytes')
   if (/database space exceeded/.test(message)) {
     const mend = 'run etcdctl compact, defrag and alarm disarm, and set --auto-compaction-retention'
     // etcd also checks its quota while it applies a write, and then only raises the alarm.

@@ -179,6 +179,7 @@ export class EtcdServer implements Disposable {
       if (response.statusCode === 200) return String(parse(text).token)
       const fault = readFault(response.statusCode ?? 0, text)
       // So the agents can get their passwords before the operator turns it on.
+      // biome-ignore lint/plugin: the text is that of etcd
       if (/authentication is not enabled/.test(fault.message)) return undefined
       throw errorOfFault(place, fault)
     } finally {
@@ -255,6 +256,6 @@ async function textOf(response: IncomingMessage): Promise<string> {
   const body = await readHttpBody(response, answerBytesMax).catch((error) => {
     throw new Trouble('unsure', 'the connection was lost', error)
   })
-  if (body === undefined) throw tooLarge('the answer of etcd is too long')
+  if (body === undefined) throw tooLarge('the answer of etcd is too long', 'ask for fewer keys')
   return Buffer.from(body).toString('utf8')
 }

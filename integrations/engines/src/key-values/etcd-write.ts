@@ -139,6 +139,7 @@ async function send(
     if (!(error instanceof Trouble)) throw error
     if (error.kind === 'unsure') return { doubt: error }
     // If the server lets the agent read but not write, no other one will do better.
+    // biome-ignore lint/plugin: the text is that of etcd
     if (error.kind === 'refused' && /permission denied/.test(error.message))
       throw refused(etcd.failover.place, error.message)
     etcd.failover.leave(server)

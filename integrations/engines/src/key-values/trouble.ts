@@ -1,6 +1,6 @@
 // What has gone wrong at one server, and the errors that a caller gets when no server helps.
 
-import { describeError } from '@myelin/base'
+import { describeError, hasReason } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 
 /** The codes of Node.js for a server that was not reached, so that nothing was sent. */
@@ -28,6 +28,9 @@ export class Trouble extends Error {
   }
 }
 
+/** The server has answered, with a limit that an operator can raise. */
+export class LimitTrouble extends Trouble {}
+
 /** Sorts a failure of a socket or of TLS. */
 export function troubleOfSocket(error: unknown): Trouble {
   const { code = '', syscall, reason: short } = (error ?? {}) as SocketError
@@ -43,13 +46,36 @@ export function unanswered(place: string, reason: string, cause?: unknown): Cons
   return new ConsensusError('CONSENSUS_NO_QUORUM', message, { cause, kind: 'recoverable' })
 }
 
-export function refused(place: string, reason: string, cause?: unknown): ConsensusError {
-  const message = `${place} cannot be used: ${reason}`
-  return new ConsensusError('CONSENSUS_REFUSED', message, { cause, kind: 'usage' })
+export function refused(place: string, problem: string, cause?: unknown): ConsensusError {
+  const message = `${place} cannot be used: ${problem}`
+  return new ConsensusError('CONSENSUS_REFUSED', message, {
+    cause,
+    kind: 'usage',
+    data: { problem },
+  })
 }
 
-export function tooLarge(message: string, cause?: unknown): ConsensusError {
-  return new ConsensusError('CONSENSUS_TOO_LARGE', message, { cause, kind: 'usage' })
+/** `hint` names the setting to raise. `serverCode` is the server's own number for the refusal. */
+export function overLimit(
+  title: string,
+  limit: { readonly fact: string; readonly hint: string; readonly serverCode?: number },
+  cause?: unknown,
+): ConsensusError {
+  const { hint, serverCode = 0 } = limit
+  const fact = `${title} cannot be used: ${limit.fact}`
+  const data = { problem: `${limit.fact}; ${hint}`, fact, hint, serverCode }
+  const details = { cause, kind: 'usage', reason: 'server_limit', data } as const
+  return new ConsensusError('CONSENSUS_REFUSED', `${fact}; ${hint}`, details)
+}
+
+export function tooLarge(fact: string, hint: string, cause?: unknown): ConsensusError {
+  const details = { cause, kind: 'usage', reason: 'too_large', data: { fact, hint } } as const
+  return new ConsensusError('CONSENSUS_TOO_LARGE', `${fact}; ${hint}`, details)
+}
+
+/** Whether a server has refused something for one of its limits. */
+export function isOverLimit(error: unknown): boolean {
+  return error instanceof LimitTrouble || hasReason(error, 'server_limit')
 }
 
 /** For a write that was sent and not confirmed. */

@@ -10,7 +10,7 @@ import type { Authenticator, ConnectionOptions, NatsConnection } from '@nats-io/
 import { within } from '../key-values/failover.ts'
 import { patienceMs } from '../key-values/limits.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
-import { Trouble } from '../key-values/trouble.ts'
+import { isOverLimit, LimitTrouble, Trouble } from '../key-values/trouble.ts'
 import { errorOfClient } from './faults.ts'
 
 export type NatsClient = typeof import('@nats-io/transport-node')
@@ -82,7 +82,8 @@ export class NatsDialer {
     const errors = [...failures.values()]
     const refusal = errors.find((error) => error instanceof Trouble && error.kind === 'refused')
     const reasons = new Set(errors.map(({ message }) => message))
-    throw refusal ?? new Trouble('down', [...reasons].join('; '), errors[0]?.cause)
+    const Kind = errors.some(isOverLimit) ? LimitTrouble : Trouble
+    throw refusal ?? new Kind('down', [...reasons].join('; '), errors[0]?.cause)
   }
 
   async #logIn(host: string): Promise<NatsConnection> {
@@ -181,11 +182,12 @@ async function connect(client: NatsClient, options: ConnectionOptions): Promise<
     for (const socket of sockets) socket.destroy()
     const { code = '' } = (error ?? {}) as NodeJS.ErrnoException
     // These are the client's words for a socket that ends without an error.
+    // biome-ignore lint/plugin: the text is that of NATS' client
     const isClosed = hangUps.includes(code) || /an undefined error/.test(String(error))
     if (isClosed && !sockets.at(-1)?.bytesRead) throw new Trouble('down', noGreeting, error)
     if (!hangUps.includes(code)) throw error
     const mend = 'if it is full, raise the limit max_connections, or else check cert= and its log'
-    throw new Trouble('down', `the server hangs up after its greeting; ${mend}`, error)
+    throw new LimitTrouble('down', `the server hangs up after its greeting; ${mend}`, error)
   } finally {
     unsubscribe('net.client.socket', note)
   }

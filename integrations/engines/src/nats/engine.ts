@@ -1,7 +1,7 @@
 // Parcels and records on a link to NATS. The streams are checked after each failure, since a server
 // may come back without its store.
 
-import { type Clock, describeError, sleep, type Timer } from '@myelin/base'
+import { type Clock, describeError, hasReason, sleep, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { EngineTrouble, type EngineTroubleParts } from '../engine-trouble.ts'
 import { EngineError } from '../errors.ts'
@@ -216,14 +216,20 @@ function isOutage(error: unknown): boolean {
 }
 
 function withoutPlace(error: unknown): string {
-  return (error as Error).message.replace(/^NATS at .*?: /, '')
+  const { data, message } = error as EngineError
+  return `${data?.problem ?? message}`
 }
 
 function refusalOf(cause: unknown, bytes: number): EngineError {
   const reason = withoutPlace(cause)
-  if (!reason.includes('; raise ')) return unreachable(reason, cause)
+  if (!hasReason(cause, 'server_limit', 'storage_limit', 'too_large'))
+    return unreachable(reason, cause)
   const message = `NATS does not take mail of ${bytes} bytes: ${reason}`
-  return new EngineError('ENGINE_FULL', message, { cause, kind: 'recoverable' })
+  return new EngineError('ENGINE_FULL', message, {
+    cause,
+    kind: 'recoverable',
+    reason: cause.reason,
+  })
 }
 
 function unreachable(reason: string, cause?: unknown): EngineError {

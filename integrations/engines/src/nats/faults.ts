@@ -4,7 +4,14 @@
 import { describeError, isError, redactUrls } from '@myelin/base'
 import { ConsensusError } from '@myelin/consensus'
 import type { Msg } from '@nats-io/transport-node'
-import { refused, Trouble, tooLarge, troubleOfSocket } from '../key-values/trouble.ts'
+import {
+  LimitTrouble,
+  overLimit,
+  refused,
+  Trouble,
+  tooLarge,
+  troubleOfSocket,
+} from '../key-values/trouble.ts'
 
 export const natsCodes = {
   messageMissing: 10037,
@@ -32,7 +39,6 @@ const limitNames: ReadonlyMap<number, string> = new Map([
   [10153, 'inactive_threshold in the consumer_limits of the stream'],
 ])
 const mends: ReadonlyMap<number, string> = new Map([
-  ...Array.from(limitNames, ([code, name]) => [code, `raise the limit ${name}`] as const),
   [10074, 'remove replicas= from the address, or run a cluster'],
   [10120, 'set replicas= in the address to a tier that the account has'],
   [10039, 'enable JetStream for the account'],
@@ -40,6 +46,8 @@ const mends: ReadonlyMap<number, string> = new Map([
   [10076, 'start the server with -js'],
   [10109, 'choose another bucket in the address'],
 ])
+/** The refusals for the room on disk. */
+export const storageCodes: readonly unknown[] = [10002, 10023, 10047, 10122]
 const messageTooLarge = 10054
 const storeFailed = 10077
 
@@ -90,18 +98,23 @@ export function readAnswer<Answer>(
   throw errorOfJetStream(place, new JetStreamFault(error.err_code, error.description))
 }
 
-function errorOfJetStream(place: string, fault: JetStreamFault): Error {
+function errorOfJetStream(title: string, fault: JetStreamFault): Error {
   const { code, message } = fault
   if (code === messageTooLarge)
-    return tooLarge(`the value is too large for NATS (${message}); raise its max_msg_size`)
-  const mend = code === storeFailed ? mendOfStream(message) : mends.get(code)
-  return mend === undefined ? fault : refused(place, `${message}; ${mend}`, fault)
+    return tooLarge(`the value is too large for NATS (${message})`, 'raise its max_msg_size')
+  const limit = code === storeFailed ? limitOfStream(message) : limitNames.get(code)
+  if (limit !== undefined) {
+    const hint = `raise the limit ${limit}`
+    return overLimit(title, { fact: message, hint, serverCode: code }, fault)
+  }
+  const mend = mends.get(code)
+  return mend === undefined ? fault : refused(title, `${message}; ${mend}`, fault)
 }
 
-function mendOfStream(description: string): string | undefined {
+function limitOfStream(description: string): string | undefined {
   const unit = /maximum (bytes|messages per subject|messages)/.exec(description)?.[1]
   const name = unit?.replace('messages', 'msgs').replaceAll(' ', '_')
-  return name && `raise the limit max_${name} of the stream, with: nats stream edit`
+  return name && `max_${name} of the stream, with: nats stream edit`
 }
 
 /** Reads the duration at the end of a refusal, such as "1m30s". */
@@ -114,6 +127,7 @@ export function nanosIn(description: string): number {
 }
 
 export function isSubscriptionLimit(error: unknown): boolean {
+  // biome-ignore lint/plugin: the text is that of NATS
   return isError(error) && /maximum subscriptions/i.test(error.message)
 }
 
@@ -122,7 +136,7 @@ export function errorOfClient(place: string, error: unknown): Error {
   if (error instanceof Trouble || error instanceof ConsensusError) return error
   const reason = redactUrls(describeError(error))
   if (reason.includes('max_payload'))
-    return tooLarge('the value is too large for NATS; raise its max_payload', error)
+    return tooLarge('the value is too large for NATS', 'raise its max_payload', error)
   if (/permissions violation/i.test(reason))
     return refused(place, `${reason}; allow the user this subject`, error)
   if (/authorization violation|authentication (expired|revoked)/i.test(reason))
@@ -132,22 +146,26 @@ export function errorOfClient(place: string, error: unknown): Error {
       error,
     )
   if (isSubscriptionLimit(error))
-    return refused(
+    return overLimit(
       place,
-      `${reason}; raise the limit max_subscriptions of the server, account or user`,
+      { fact: reason, hint: 'raise the limit max_subscriptions of the server, account or user' },
       error,
     )
   // Another server may have room, and this one may have it later.
   if (/maximum (account active )?connections/i.test(reason))
-    return new Trouble(
+    return new LimitTrouble(
       'down',
       `${reason}; raise the limit max_connections of the server or account`,
       error,
     )
   if (/maximum control line/i.test(reason))
-    return new Trouble('unsure', `${reason}; raise the limit max_control_line of the server`, error)
+    return new LimitTrouble(
+      'unsure',
+      `${reason}; raise the limit max_control_line of the server`,
+      error,
+    )
   if (/maximum payload/i.test(reason))
-    return new Trouble(
+    return new LimitTrouble(
       'unsure',
       `${reason}; raise the limit max_payload of the account or user`,
       error,

@@ -1,8 +1,7 @@
 // The limit of NATS that has last refused something. Health shows it, since work in the background
 // has no caller to tell.
 
-import type { Clock } from '@myelin/base'
-import { ConsensusError } from '@myelin/consensus'
+import { type Clock, hasReason } from '@myelin/base'
 import type { NatsWarning } from './stream-setup.ts'
 
 /** How long a refusal is shown, in ms. */
@@ -23,10 +22,8 @@ export class LimitNotice {
 
   /** Errors that name no limit are passed over. */
   note(error: unknown): void {
-    if (!(error instanceof ConsensusError)) return
-    const [, says, mend] = /^(.*); (raise .*)$/.exec(error.message) ?? []
-    if (says === undefined || mend === undefined) return
-    this.#warning = { says, mend }
+    if (!hasReason(error, 'server_limit', 'too_large')) return
+    this.#warning = { says: `${error.data?.fact}`, mend: `${error.data?.hint}` }
     this.#atMs = this.#clock.monotonicMs()
   }
 }

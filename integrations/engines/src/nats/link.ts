@@ -7,7 +7,7 @@ import type { LinkParts, Subscription } from '../broker-link.ts'
 import { EngineError, loadClient } from '../errors.ts'
 import { answerMs } from '../key-values/limits.ts'
 import type { StoreAddress } from '../key-values/store-address.ts'
-import { refused, Trouble } from '../key-values/trouble.ts'
+import { isOverLimit, overLimit, Trouble } from '../key-values/trouble.ts'
 import { type NatsClient, NatsDialer } from './dialer.ts'
 import { Downloads, pullBytesMax } from './downloads.ts'
 import {
@@ -17,6 +17,7 @@ import {
   isSubscriptionLimit,
   nanosIn,
   readAnswer,
+  storageCodes,
 } from './faults.ts'
 import type { NatsSession, Outgoing } from './inbox.ts'
 import { LimitNotice } from './limit-notice.ts'
@@ -160,7 +161,10 @@ export class NatsLink implements AsyncDisposable {
         else if (/MaxRequestExpires/.test(reason) && nanosIn(reason) < expires)
           pullMax.expires = nanosIn(reason)
         else if (/^Exceeded/.test(reason))
-          throw refused(this.title, `${reason}; raise the limit with: nats consumer edit`)
+          throw overLimit(this.title, {
+            fact: reason,
+            hint: 'raise the limit with: nats consumer edit',
+          })
         else return undefined
       }
       return all
@@ -273,24 +277,31 @@ export class NatsLink implements AsyncDisposable {
     )
     if (error instanceof ConsensusError) {
       this.#limit.note(error)
-      if (!/raise the limit/.test(reason))
-        throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage' })
+      const isStorage = storageCodes.includes(error.data?.serverCode)
       // 2.9 replaces the last message of a subject before it checks the limit of the account.
-      const isAtRisk = !this.replicatesSafely && /max_file/.test(reason)
-      const risk = '; NATS 2.9 may have lost a record that was being changed, so upgrade to 2.10.29'
-      throw new EngineError('ENGINE_FULL', reason + (isAtRisk ? risk : ''), { kind: 'recoverable' })
+      const risk =
+        isStorage && !this.replicatesSafely
+          ? '; NATS 2.9 may have lost a record that was being changed, so upgrade to 2.10.29'
+          : ''
+      const problem = redactUrls(`${error.data?.problem ?? reason}`) + risk
+      const why = { reason: isStorage ? 'storage_limit' : error.reason, data: { problem } }
+      if (!isOverLimit(error))
+        throw new EngineError('ENGINE_REFUSED', reason, { kind: 'usage', ...why })
+      throw new EngineError('ENGINE_FULL', reason + risk, { kind: 'recoverable', ...why })
     }
+    const data = { problem: reason }
     if (error instanceof Trouble && error.kind === 'refused') {
       const message = `${this.title} cannot be used: ${reason}`
-      if (!this.#wasConnected) throw new EngineError('ENGINE_REFUSED', message, { kind: 'usage' })
+      if (!this.#wasConnected)
+        throw new EngineError('ENGINE_REFUSED', message, { kind: 'usage', data })
       // A login that has worked may work again, so calls wait as they do in an outage.
-      throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable' })
+      throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable', data })
     }
     this.#server.doubt()
-    const hasAnswered = faultOf(error) !== undefined || /raise the limit/.test(reason)
+    const hasAnswered = faultOf(error) !== undefined || isOverLimit(error)
     const message = `${this.title} ${hasAnswered ? 'refuses' : 'does not answer'}: ${reason}`
     // Other causes may contain a password.
     const cause = hadNoResponder(error) ? { cause: error } : {}
-    throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable', ...cause })
+    throw new EngineError('ENGINE_UNREACHABLE', message, { kind: 'recoverable', data, ...cause })
   }
 }

@@ -6,7 +6,7 @@ import type { Clock } from '@myelin/base'
 import type { Msg, NatsConnection } from '@nats-io/transport-node'
 import { within } from '../key-values/failover.ts'
 import { answerMs, patienceMs, quietMs } from '../key-values/limits.ts'
-import { Trouble } from '../key-values/trouble.ts'
+import { isOverLimit, LimitTrouble, Trouble } from '../key-values/trouble.ts'
 import { type NatsDialer, receivedBytesOf } from './dialer.ts'
 import { errorOfClient, isSubscriptionLimit, readAnswer } from './faults.ts'
 import { type Inbox, type NatsSession, type Outgoing, openInbox } from './inbox.ts'
@@ -150,11 +150,11 @@ export class NatsServer implements AsyncDisposable {
   async #follow(session: NatsSession): Promise<void> {
     const { connection, place, traffic, waiting } = session
     let complaint: Error | undefined
-    const lose = (cause: unknown = complaint): void =>
-      this.#end(
-        session,
-        `the connection was lost${cause ? `: ${errorOfClient(place, cause).message}` : ''}`,
-      )
+    const lose = (cause: unknown = complaint): void => {
+      const error = cause ? errorOfClient(place, cause) : undefined
+      const text = `the connection was lost${error ? `: ${error.message}` : ''}`
+      this.#end(session, text, isOverLimit(error) ? LimitTrouble : Trouble)
+    }
     void connection.closed().then(lose)
     for await (const status of connection.status()) {
       if (status.type === 'staleConnection') lose()
@@ -171,10 +171,10 @@ export class NatsServer implements AsyncDisposable {
     }
   }
 
-  #end(session: NatsSession, reason: string): void {
+  #end(session: NatsSession, reason: string, Kind = Trouble): void {
     // Closing waits for the socket to take what was written, which a frozen server never does.
     void session.connection.close()
-    for (const fail of session.waiting) fail(new Trouble('unsure', reason))
+    for (const fail of session.waiting) fail(new Kind('unsure', reason))
     if (this.#session !== session) return
     this.#session = undefined
     this.#parts.changed?.(undefined)
@@ -187,6 +187,7 @@ async function reachesLeader(connection: NatsConnection): Promise<boolean> {
     const answer = await connection.request(accountInfoSubject, '', { timeout: patienceMs })
     return !('error' in answer.json<object>())
   } catch (error) {
+    // biome-ignore lint/plugin: the text is that of NATS
     return /permissions violation/i.test(String(error))
   }
 }

@@ -100,6 +100,7 @@ export class RedisConnection implements Disposable {
     try {
       return await this.send<Answer>(words)
     } catch (error) {
+      // biome-ignore lint/plugin: the text is that of Redis
       if (/^(?:NOPERM|ERR (?!max number|WAIT cannot be used))/.test((error as Error).message))
         return undefined
       throw error

@@ -14,8 +14,11 @@ export interface Warning {
 export function explained(cause: unknown, title: string, hasWorked: boolean): EngineError {
   if (cause instanceof EngineError) return cause
   const reason = redactUrls(describeError(cause))
-  const away = (says: string): EngineError =>
-    new EngineError('ENGINE_UNREACHABLE', `${title} ${says}`, { kind: 'recoverable' })
+  const away = (says: string, problem = `${title} ${says}`): EngineError =>
+    new EngineError('ENGINE_UNREACHABLE', `${title} ${says}`, {
+      kind: 'recoverable',
+      data: { problem },
+    })
   if (reason.includes('OOM ')) {
     const message = `the memory of ${title} is full; raise its maxmemory`
     return new EngineError('ENGINE_FULL', message, { kind: 'recoverable' })
@@ -26,12 +29,15 @@ export function explained(cause: unknown, title: string, hasWorked: boolean): En
   const trouble = troubleOfSocket(cause)
   const isForbidden = /NOPERM|ACL failure|can't (?:run|access|publish)/.test(reason)
   const isLogin = isForbidden || /NOAUTH|WRONGPASS|ERR AUTH/.test(reason)
-  if (!isLogin && trouble.kind !== 'refused') return away(`does not answer: ${reason}`)
+  if (!isLogin && trouble.kind !== 'refused') return away(`does not answer: ${reason}`, reason)
   const why = isLogin
     ? `${reason}; check user, password and permissions, and add ?sentinel=NAME if it is a sentinel`
     : trouble.message
-  if (hasWorked && !isForbidden) return away(`cannot be used: ${why}`)
-  return new EngineError('ENGINE_REFUSED', `${title} cannot be used: ${why}`, { kind: 'usage' })
+  if (hasWorked && !isForbidden) return away(`cannot be used: ${why}`, why)
+  return new EngineError('ENGINE_REFUSED', `${title} cannot be used: ${why}`, {
+    kind: 'usage',
+    data: { problem: why },
+  })
 }
 
 export function* warningsOf(session: RedisSession, title: string): Generator<Warning> {

@@ -102,6 +102,7 @@ export class RedisSession {
 
   /** Ends the session if the error of a command shows that the primary has changed. */
   failed(error: unknown): void {
+    // biome-ignore lint/plugin: the text is that of Redis
     if (isError(error) && demotion.test(error.message)) this.#parts.life.abort(error)
   }
 

@@ -38,6 +38,7 @@ export class WriteCounter {
     try {
       return await write((value) => ['SET', this.#key, value, 'PX', `${counterMs}`])
     } catch (error) {
+      // biome-ignore lint/plugin: the text is that of Redis
       if (!(error as Error).message.startsWith('OOM ')) throw error
       return await write((value) => ['EVAL', storeWhenFull, '1', this.#key, value, `${counterMs}`])
     }

@@ -78,7 +78,10 @@ export class BatchFile {
 
   /** Resolves when the content is on the disk. After a failure, all further calls fail. */
   append(content: Uint8Array): Promise<void> {
-    if (this.#isClosed) return Promise.reject(new NodeError('NODE_CLUSTER', 'the log is closed'))
+    if (this.#isClosed)
+      return Promise.reject(
+        new NodeError('NODE_CLUSTER', 'the log is closed', { reason: 'closed' }),
+      )
     return new Promise((resolve, reject) => {
       this.#waiting.push({ content, resolve, reject })
       this.#writing ??= this.#write()

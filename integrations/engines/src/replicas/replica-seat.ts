@@ -95,7 +95,9 @@ export class ReplicaSeat<Opened extends AsyncDisposable> {
   }
 
   async close(): Promise<void> {
-    this.#closing.abort(new NodeError(this.#parts.code, 'the agent is closed'))
+    this.#closing.abort(
+      new NodeError(this.#parts.code, 'the agent is closed', { reason: 'closed' }),
+    )
     await this.#stepMutex.settled()
     await this.shut().finally(() => this.#release())
   }

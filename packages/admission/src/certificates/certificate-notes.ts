@@ -3,7 +3,7 @@
 
 import { hash } from 'node:crypto'
 import type { HeldCertificate } from '@myelin/authority'
-import { type Clock, describeError, type Store, utf8Encode } from '@myelin/base'
+import { type Clock, describeError, hasReason, type Store, utf8Encode } from '@myelin/base'
 import { CertificateVerifier } from '@myelin/identity/x509'
 
 type NoteName = 'certificate-renewal' | 'certificate-revoked'
@@ -14,9 +14,8 @@ export async function noteFailedRenewal(
   held: HeldCertificate,
   error: unknown,
 ): Promise<void> {
-  const reason = describeError(error)
-  if (reason.includes('(certificate_revoked)')) await note(store, 'certificate-revoked', held, '')
-  await note(store, 'certificate-renewal', held, reason)
+  if (hasReason(error, 'certificate_revoked')) await note(store, 'certificate-revoked', held, '')
+  await note(store, 'certificate-renewal', held, describeError(error))
 }
 
 /** Has its own verifier, because the agent's has a policy for peers, which its own certificate need not meet. */

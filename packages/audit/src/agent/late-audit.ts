@@ -2,7 +2,7 @@
 // disk was full. The agent runs without it, and the log starts as soon as possible.
 
 import type { Clock, Logger, Store, Timer } from '@myelin/base'
-import { backoffBoundMs } from '@myelin/base'
+import { backoffBoundMs, hasReason } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import type { AuditLog, AuditRecord } from '@myelin/guard/audit'
 import type { Admission, Candidate } from '@myelin/session'
@@ -44,8 +44,7 @@ export interface Auditing {
 }
 
 export function isAuditInUse(error: unknown): boolean {
-  const { code, message } = Object(error)
-  return code === 'NODE_AUDIT' && /another process/.test(message)
+  return hasReason(error, 'in_use') && error.code === 'NODE_AUDIT'
 }
 
 export class LateAudit implements Auditing {

@@ -258,7 +258,8 @@ function accept(answer: HttpAnswer, { key, clock, url, roots }: Expected): Enrol
   if (answer.status !== 201) {
     const reason = typeof fault === 'string' && /^[a-z_]{1,64}$/.test(fault) ? fault : answer.status
     const mend = new Map(Object.entries({ ...evidenceFaults, ...lapseFaults })).get(String(reason))
-    throw remote(`the authority refused the request (${reason})${mend ? `: ${mend}` : ''}`)
+    const message = `the authority refused the request (${reason})${mend ? `: ${mend}` : ''}`
+    throw remote(message, typeof reason === 'string' ? reason : undefined)
   }
   const chain = decodePemChain(String(text))
   if (!chain.ok) throw remote('the answer of the authority contains no certificate')
@@ -271,6 +272,6 @@ function accept(answer: HttpAnswer, { key, clock, url, roots }: Expected): Enrol
   return { chain: chain.value, certificate, roots, url }
 }
 
-function remote(message: string): AuthorityError {
-  return new AuthorityError('AUTHORITY_REMOTE', message, { kind: 'protocol' })
+function remote(message: string, reason?: string): AuthorityError {
+  return new AuthorityError('AUTHORITY_REMOTE', message, { kind: 'protocol', reason })
 }

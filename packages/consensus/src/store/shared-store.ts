@@ -53,7 +53,9 @@ export class SharedStore implements AsyncDisposable {
   readonly #working: Promise<unknown>
   #written = 0
   /** Since when, by the monotonic clock, and why the store does not answer. */
-  outage: { readonly sinceMs: number; readonly reason: string } | undefined
+  outage:
+    | { readonly sinceMs: number; readonly reason: string; readonly isRefused: boolean }
+    | undefined
 
   constructor(parts: SharedStoreParts) {
     this.#parts = parts
@@ -275,7 +277,11 @@ export class SharedStore implements AsyncDisposable {
       } catch (error) {
         const fields = { store: values.place, reason: describeError(error) }
         const sinceMs = this.outage?.sinceMs ?? clock.monotonicMs()
-        this.outage = { sinceMs, reason: fields.reason }
+        this.outage = {
+          sinceMs,
+          reason: fields.reason,
+          isRefused: Object(error).code === 'CONSENSUS_REFUSED',
+        }
         if (!signal.aborted) logger.log('debug', 'cluster-store-delayed', fields)
       }
       await sleep(clock, retryMs, signal).catch(() => {})

@@ -4,7 +4,7 @@
 import { type ErrorKind, MyelinError, type Timer } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { FabricError } from '@myelin/fabric'
-import { NodeError } from '@myelin/feature'
+import { NodeError, reasonOfFault } from '@myelin/feature'
 import { SessionError } from '@myelin/session'
 import type { ByteStream } from '@myelin/transport'
 import { type DoorFault, misuse, readFault } from '../protocol/door-faults.ts'
@@ -255,10 +255,11 @@ export const notTaken = {
 
 /** The error of a `fail` or `cancel`. */
 export function errorOf({ payload }: DoorFrame): MyelinError {
-  const { code, message, kind, reason, data } = readFault(payload)
+  const fault = readFault(payload)
+  const { code, message, kind } = fault
   const classes = { FABRIC: FabricError, NODE: NodeError, SESSION: SessionError }
   const Class = classes[code.split('_')[0] as keyof typeof classes] ?? MyelinError
-  return new Class(code as never, message, { kind: kind as ErrorKind, reason, data })
+  return new Class(code as never, message, { kind: kind as ErrorKind, ...reasonOfFault(fault) })
 }
 
 export function tooOld(): Error {

@@ -1,6 +1,6 @@
 // Calls of the door's methods, with MessagePack in both directions.
 
-import { AsyncQueue } from '@myelin/base'
+import { AsyncQueue, hasReason } from '@myelin/base'
 import type { DoorMethods, MethodTypes } from '@myelin/feature'
 import { pack, unpack } from '@myelin/feature/calls'
 import { type DoorFrame, op, packedFlag } from '../protocol/door-frame.ts'
@@ -46,6 +46,6 @@ function resultOf({ payload }: DoorFrame): never {
 }
 
 function explain(error: unknown): never {
-  if (!/^there is no call|^\S+ has no parameter/.test(Object(error).message)) throw error
+  if (!hasReason(error, 'unknown_method', 'unknown_parameter')) throw error
   throw tooOld()
 }

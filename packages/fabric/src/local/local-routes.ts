@@ -6,7 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, SessionStream } from '@myelin/session'
 import { isFeatureType, publicationTypeName } from '@myelin/wire'
 import type { Fabric } from '../fabric.ts'
-import { answerFailure, type Deliverable, notStartedText } from '../messages/deliverable.ts'
+import { answerNotStarted, type Deliverable } from '../messages/deliverable.ts'
 import type { Received } from '../messages/message.ts'
 import { refuseStream } from '../messages/stream-refusal.ts'
 import type { PublicationHandler } from '../topics/ports.ts'
@@ -98,7 +98,7 @@ export class LocalRoutes {
       this.#dispatcher.dispatch(bounded(message, origin), this.#fabric.id, openGate)
     else {
       // The handler has gone in the meantime.
-      answerFailure(message, 'FABRIC_NO_HANDLER', notStartedText)
+      answerNotStarted(message)
       message.release()
     }
   }

@@ -57,12 +57,6 @@ export const failureTexts: Readonly<Record<FailureCode, string>> = {
   FABRIC_ANSWER_STREAMED: 'the handler streams its answer; read it with requestStream',
 }
 
-/** Promises the sender that no handler has begun, so that it may ask another agent. */
-export const notStartedText = `not started: ${failureTexts.FABRIC_NO_HANDLER}`
-
-/** The handler has given up because its agent closes. */
-export const closingText = 'the agent is closing'
-
 export function answerFailure(
   message: Deliverable,
   code: FailureCode,
@@ -71,6 +65,12 @@ export function answerFailure(
 ): void {
   if (message.kind === 'request' || message.isAcknowledged === true)
     message.fail(failureNumbers[code], text, why)
+}
+
+/** Promises the sender that no handler has begun, so that it may ask another agent. */
+export function answerNotStarted(message: Deliverable): void {
+  const text = `not started: ${failureTexts.FABRIC_NO_HANDLER}`
+  answerFailure(message, 'FABRIC_NO_HANDLER', text, { reason: 'not_started' })
 }
 
 /**

@@ -23,7 +23,7 @@ import {
 } from '@myelin/wire'
 import { isPieceType, withoutTextMark } from '@myelin/wire/values'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
-import { answerFailure, type Deliverable, failureTexts, notStartedText } from './deliverable.ts'
+import { answerFailure, type Deliverable, failureTexts } from './deliverable.ts'
 import { HandlerSignals, Input } from './handler-input.ts'
 import { type DispatchCounts, HandlerRuns } from './handler-runs.ts'
 import type { Handler, HandlerInput } from './message.ts'
@@ -362,7 +362,7 @@ export class Dispatcher {
   }
 
   #leaveUnhandled(message: Deliverable): void {
-    this.#runs.unhandled(message, notStartedText)
+    this.#runs.unhandled(message, false)
     message.release()
   }
 

@@ -10,12 +10,11 @@ import type { MessageTypes } from '@myelin/wire'
 import { isFeatureType } from '@myelin/wire'
 import {
   answerFailure,
-  closingText,
+  answerNotStarted,
   type Deliverable,
   encodeAnswer,
   InvalidAnswer,
   invalidAnswerText,
-  notStartedText,
   reply,
 } from './deliverable.ts'
 import { type HandlerSignals, Input } from './handler-input.ts'
@@ -74,9 +73,10 @@ export class HandlerRuns {
     return isFeatureType(this.#parts.types, type) ? undefined : this.#parts.drain
   }
 
-  unhandled(message: Deliverable, text?: string): void {
+  unhandled(message: Deliverable, hasStarted: boolean): void {
     this.#counts.unhandled += 1
-    answerFailure(message, 'FABRIC_NO_HANDLER', text)
+    if (hasStarted) answerFailure(message, 'FABRIC_NO_HANDLER')
+    else answerNotStarted(message)
   }
 
   run(handler: Handler<unknown>, message: Deliverable, input: Input): void {
@@ -86,7 +86,7 @@ export class HandlerRuns {
       result = handler(input)
     } catch (error) {
       // Only a handler that declines at once has certainly done nothing.
-      this.#settle(message, input, error, notStartedText)
+      this.#settle(message, input, error, false)
       return
     }
     this.#continue(message, input, result)
@@ -156,7 +156,7 @@ export class HandlerRuns {
     this.#end(message, input)
   }
 
-  #settle(message: Deliverable, input: Input, error: unknown, text?: string): void {
+  #settle(message: Deliverable, input: Input, error: unknown, hasStarted = true): void {
     const code = error instanceof FabricError ? error.code : undefined
     message.blame?.(error)
     // However a cancelled handler ends, that is no fault, and its caller must not fill the log.
@@ -164,7 +164,7 @@ export class HandlerRuns {
     else if (error instanceof Refusal)
       answerFailure(message, 'FABRIC_HANDLER_REFUSED', error.message, error)
     // The handler of `*` has left the message unhandled.
-    else if (code === 'FABRIC_NO_HANDLER') this.unhandled(message, text)
+    else if (code === 'FABRIC_NO_HANDLER') this.unhandled(message, hasStarted)
     // With a cause, it is about a request that the handler has made.
     else if (code === 'FABRIC_ANSWER_STREAMED' && (error as Error).cause === undefined)
       answerFailure(message, code)
@@ -174,7 +174,7 @@ export class HandlerRuns {
       (code === 'FABRIC_CLOSED' && isFeatureType(this.#parts.types, message.type))
     ) {
       message.postpone?.()
-      answerFailure(message, 'FABRIC_HANDLER_FAILED', closingText)
+      answerFailure(message, 'FABRIC_HANDLER_FAILED', 'the agent is closing', { reason: 'closing' })
     } else {
       this.failed(message.type, input.from, error)
       // A program decides for itself what a full disk means.

@@ -1,7 +1,6 @@
 // Sends one message or request in one session: the guard decides first, then the session takes the
 // message.
 
-import { readReason } from '@myelin/base'
 import { FabricError, failureOfNumber, failureOfVerdict, type Link } from '@myelin/connections'
 import type { Gate, Verdict } from '@myelin/guard'
 import { type AgentId, capabilityText } from '@myelin/identity'
@@ -9,6 +8,7 @@ import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myel
 import type { MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import { batchBytesMax, batchMessagesMax } from '../limits.ts'
+import { reasonOfEarlierFailure } from './earlier-failures.ts'
 import type { DeliveryOptions, Received } from './message.ts'
 
 /** A session with its gate, which need not be one of the agent's connections. */
@@ -162,5 +162,6 @@ export function failureOf(type: string, error: unknown): unknown {
   if (!(error instanceof RequestFailure)) return error
   const code = failureOfNumber(error.remoteCode)
   const message = `the request "${type}" failed at the peer: ${error.remoteMessage}`
-  return new FabricError(code, message, { cause: error, kind: 'recoverable', ...readReason(error) })
+  const { reason = reasonOfEarlierFailure(code, error.remoteMessage), data } = error
+  return new FabricError(code, message, { cause: error, kind: 'recoverable', reason, data })
 }

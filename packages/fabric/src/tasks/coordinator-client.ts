@@ -7,6 +7,7 @@ import {
   type Clock,
   describeError,
   emptyBytes,
+  hasReason,
   type Logger,
   type Random,
   sleep,
@@ -18,9 +19,6 @@ import type { TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
 import { taskWaitMs } from '../limits.ts'
 import { stayInTouch } from './stay-in-touch.ts'
-
-/** How a coordinator refuses a worker for good. Other refusals pass, such as that of a coordinator that stands by. */
-export const notAccepted = 'this coordinator does not accept this worker'
 
 /** A worker's connection to a coordinator. */
 export interface CoordinatorClient {
@@ -124,8 +122,7 @@ export async function workLoop(options: WorkLoopOptions): Promise<void> {
       await takeTasks(client)
     } catch (error) {
       if (signal.aborted) return
-      const isRefused = error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED'
-      if (isRefused && error.message.includes(notAccepted)) throw error
+      if (hasReason(error, 'worker_not_accepted')) throw error
       failures += 1
       awaySinceMs ??= clock.monotonicMs()
       options.onAway?.(clock.monotonicMs() - awaySinceMs)

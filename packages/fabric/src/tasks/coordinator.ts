@@ -14,7 +14,6 @@ import type { Coordination, TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
 import { taskWaitMs, workerMetadataBytesMax, workersMax } from '../limits.ts'
 import { type Received, reply } from '../messages/message.ts'
-import { notAccepted } from './coordinator-client.ts'
 import { refuseDispatcher } from './dispatchers.ts'
 import { HeldRequests } from './held-requests.ts'
 import { type BoardCounts, type ReportVerdict, TaskBoard } from './task-board.ts'
@@ -194,7 +193,9 @@ export class Coordinator implements Disposable {
     if (answer !== undefined) return answer
     if (payload.action === 'still-working') return await this.#stayInTouch(from)
     if (payload.action !== 'request-task')
-      throw new Refusal('unknown action; this coordinator knows register and request-task')
+      throw new Refusal('unknown action; this coordinator knows register and request-task', {
+        reason: 'unknown_action',
+      })
     if (!this.#workers.has(from))
       throw new Refusal('this worker is not registered; send register first')
     const task = this.#assign(from) ?? (await this.#waiting.hold(from))
@@ -228,12 +229,18 @@ export class Coordinator implements Disposable {
   #register(worker: AgentId, metadata: Uint8Array): void {
     const verdict =
       checkedVerdict('mayRegister', this.#options.mayRegister?.(worker, metadata)) ?? true
-    if (verdict === false) throw new Refusal(notAccepted)
-    if (typeof verdict === 'string') throw new Refusal(`${notAccepted}: ${verdict}`)
+    if (verdict === false || typeof verdict === 'string') {
+      const why = verdict === false ? '' : `: ${verdict}`
+      throw new Refusal(`this coordinator does not accept this worker${why}`, {
+        reason: 'worker_not_accepted',
+      })
+    }
     if (metadata.length > workerMetadataBytesMax)
       throw new Refusal(`the metadata is too long; send at most ${workerMetadataBytesMax} bytes`)
     if (!this.#workers.has(worker) && this.#workers.size >= workersMax)
-      throw new Refusal('this coordinator has no room for more workers; try again later')
+      throw new Refusal('this coordinator has no room for more workers; try again later', {
+        reason: 'coordinator_full',
+      })
     const registeredMs = this.#options.clock.wallMs()
     this.#workers.set(worker, { agent: worker, metadata: new Uint8Array(metadata), registeredMs })
     this.#options.onEvent?.({ kind: 'worker-registered', worker })

@@ -395,5 +395,7 @@ function unheard(topic: string, reason: string | undefined): FabricError {
       ? 'no connected peer subscribes to it, or none has given this agent the role publisher'
       : `no subscriber received it: ${reason}`
   const mend = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
-  return new FabricError('FABRIC_NO_SUBSCRIBER', `"${topic}": ${why}; ${mend}`)
+  const problem = `"${topic}": ${why}`
+  const details = { reason: 'not_delivered', data: { problem } }
+  return new FabricError('FABRIC_NO_SUBSCRIBER', `${problem}; ${mend}`, details)
 }

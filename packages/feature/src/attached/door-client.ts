@@ -1,7 +1,7 @@
 // The calls of one feature in an attached program. They are sent in the order in which the program
 // has made them, at most once, and fail with the errors that the feature has in an own agent.
 
-import { type ErrorDetails, MyelinError, sleep, stoppable } from '@myelin/base'
+import { type ErrorDetails, type ErrorReason, MyelinError, sleep, stoppable } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'
 import type { Subscription } from '@myelin/fabric'
 import { pack, unpack } from '../calls/packed-form.ts'
@@ -12,7 +12,7 @@ import { PendingRead, requireAwaited } from './pending-read.ts'
 
 export interface FeatureErrors {
   /** Makes the error for an argument that the door does not accept. */
-  refusal(message: string): Error
+  refusal(message: string, why?: ErrorReason): Error
   /** Returns the class of the errors with a code, if the feature has one. */
   classOf?(code: string): ErrorClass | undefined | Promise<ErrorClass | undefined>
 }
@@ -186,7 +186,7 @@ export class DoorClient<Methods extends MethodTypes<Methods>> {
   async #translate(error: unknown): Promise<unknown> {
     if (!(error instanceof MyelinError)) return error
     const { code, message, kind, reason, data } = error
-    if (code === 'NODE_CONTROL') return this.#errors.refusal(message)
+    if (code === 'NODE_CONTROL') return this.#errors.refusal(message, { reason, data })
     const Class = await this.#errors.classOf?.(code)
     return Class === undefined ? error : new Class(code as never, message, { kind, reason, data })
   }
@@ -197,10 +197,10 @@ export function doorTimeMs(timeMs: number | undefined): number | undefined {
   return typeof timeMs === 'number' && timeMs >= 0 ? Math.max(1, Math.ceil(timeMs)) : timeMs
 }
 
-/** Whether a call has failed because the agent is shutting down or gone. Some features say so only in the message. */
+/** Whether a call has failed because the agent is shutting down or gone. */
 function isAgentAway(error: unknown): boolean {
   if (!(error instanceof MyelinError)) return false
-  return /_CLOSED$|^NODE_DAEMON_ABSENT$/.test(error.code) || / (is|was) closed$/.test(error.message)
+  return /_CLOSED$|^NODE_DAEMON_ABSENT$/.test(error.code) || error.reason === 'closed'
 }
 
 function ignore(): void {}

@@ -19,5 +19,7 @@ export function lockOption(
   if (number === undefined) return {}
   const lock = doorLocksOf(call).get(number)
   if (lock !== undefined) return { lock }
-  throw new NodeError('NODE_CLUSTER', `the lock ${number} is lost, or was released`)
+  throw new NodeError('NODE_CLUSTER', `the lock ${number} is lost, or was released`, {
+    reason: 'lock_lost',
+  })
 }

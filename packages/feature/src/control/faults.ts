@@ -1,12 +1,16 @@
 // Errors about the parameters of a control call.
 
-import { NodeError } from '@myelin/base'
+import { type ErrorReason, NodeError } from '@myelin/base'
 
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text)
 }
-export function parameterFault(message: string): NodeError {
-  return new NodeError('NODE_CONTROL', message, { kind: 'usage' })
+export function parameterFault(message: string, why?: ErrorReason): NodeError {
+  return new NodeError('NODE_CONTROL', message, { kind: 'usage', ...why })
+}
+/** A method needs the agent of `myelin up`, and was called in that of a single command. */
+export function notRunningFault(problem = 'this agent is not running as a service'): NodeError {
+  return parameterFault(`${problem}; start it with: myelin up`, { reason: 'not_running' })
 }
 export function peerFault(message: string): NodeError {
   return new NodeError('NODE_PEER', message, { kind: 'usage' })

@@ -100,6 +100,7 @@ function openModule(ffi: NodeFfi, path: string): { readonly functions: CryptokiF
     return ffi.dlopen(path, definitions) as { readonly functions: CryptokiFunctions }
   } catch (error) {
     // The functions are not exported by name. The standard only requires the list.
+    // biome-ignore lint/plugin: the text is that of the system's loader
     const isThere = isError(error) && /symbol/i.test(error.message)
     if (!isThere) throw error
     return { functions: listedFunctions(ffi, path) }

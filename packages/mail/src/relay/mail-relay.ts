@@ -174,7 +174,7 @@ export class MailRelay {
 
   #refusal(reason: string): Refusal {
     this.counts.refused += 1
-    return new Refusal(reason)
+    return new Refusal(reason, { reason })
   }
 
   // ── Handing over ───────────────────────────────────────────────────────────────────────────────────────

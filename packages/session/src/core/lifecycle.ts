@@ -123,7 +123,11 @@ export class Lifecycle {
   ): Promise<void> {
     if (this.#state === 'open') {
       this.#state = 'closing'
-      this.#error = refusal(code, { detail: reason, kind: 'recoverable' })
+      this.#error = refusal(code, {
+        detail: reason,
+        kind: 'recoverable',
+        reason: reasonOfClose(reason),
+      })
       this.#parts.sender.shared?.end()
       this.#parts.sender.scheduler.isClosing = true
       this.drain = new CloseDrain(this.#parts, () => this.finishClosing())
@@ -169,7 +173,11 @@ export class Lifecycle {
   closeReceived(number: number, reason: string): void {
     if (this.#state === 'closed') return
     const detail = reason === '' ? 'as the peer says' : `the peer says: ${reason}`
-    this.#end(refusal(codeOfNumber(number), { detail, kind: 'recoverable' }))
+    const code = codeOfNumber(number)
+    // Only an agent that closes goes away without a text.
+    const why =
+      code === 'SESSION_GOING_AWAY' && reason === '' ? 'peer_stopped' : reasonOfClose(reason)
+    this.#end(refusal(code, { detail, kind: 'recoverable', reason: why }))
     this.#parts.connection.stream.end()
     this.#lingerThenDestroy()
   }
@@ -232,4 +240,9 @@ export class Lifecycle {
     // If the session never opened, `dialSession` or `acceptSession` reports the error.
     if (this.isConfirmed) this.#parts.session.reportEnd(this.#error)
   }
+}
+
+/** The text of a close frame begins with this word if a pool has made room (docs/reference/session-protocol.md). */
+function reasonOfClose(text: string): 'evicted' | undefined {
+  return text.startsWith('evicted: ') ? 'evicted' : undefined
 }

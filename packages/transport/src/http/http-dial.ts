@@ -3,7 +3,7 @@
 
 import { connect, isIP, type LookupFunction, type NetConnectOpts, type Socket } from 'node:net'
 import { connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls'
-import type { TransportError } from '../errors.ts'
+import { problemOf, type TransportError } from '../errors.ts'
 import type { ProxyChoice } from '../proxy/proxy-choice.ts'
 import { attempt } from '../tcp/net-dial.ts'
 import { tcpDialler } from '../tcp/tcp-dial.ts'
@@ -64,11 +64,12 @@ export async function dialHttp(dial: HttpDial): Promise<Socket> {
     else direct?.add(address)
     return socket
   } catch (error) {
-    const { message, cause = error } = (givenUp.signal.reason ?? error) as TransportError
+    const failure = (givenUp.signal.reason ?? error) as TransportError
+    const { cause = error } = failure
     const fault = tlsFailures.has(cause) ? 'handshake' : 'unreached'
-    const reason = message.replace(`${what}: `, '')
-    if (!reason.startsWith('through ')) throw httpErrorOf(fault, cause)
-    throw new HttpError(fault, reason, { cause, proxyReason: reason })
+    if (failure.reason !== 'through_proxy') throw httpErrorOf(fault, cause)
+    const proxyReason = problemOf(failure)
+    throw new HttpError(fault, proxyReason, { cause, proxyReason })
   } finally {
     clearTimeout(timer)
   }

@@ -4,6 +4,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { problemOf } from '../errors.ts'
 import { directConnectMs } from '../limits.ts'
 import type { ProxyChoice } from '../proxy/proxy-choice.ts'
 import { type LoginAttempt, proxyLogins } from '../proxy/proxy-logins.ts'
@@ -98,7 +99,7 @@ async function askProxy({
   const login: LoginAttempt = await proxyLogins
     .begin(server, { what: '', destination, signal })
     .catch((error: Error) => {
-      throw failure(error.message.replace(/^: /, ''))
+      throw failure(problemOf(error))
     })
   const path = `${url.origin}${url.pathname}${url.search}`
   // A stored revocation list would hide a new revocation (RFC 9111 §5.2.1.4).

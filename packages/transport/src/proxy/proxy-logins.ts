@@ -9,7 +9,7 @@ import { hash } from 'node:crypto'
 import { addAbortListener } from 'node:events'
 import { type Clock, describeError, RecentMap } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
-import { abortedError, TransportError } from '../errors.ts'
+import { abortedError, attemptError, type TransportError } from '../errors.ts'
 import * as limits from './limits.ts'
 import type { ProxyServer } from './proxy-choice.ts'
 
@@ -153,7 +153,7 @@ export class ProxyLogins {
 export const proxyLogins: ProxyLogins = new ProxyLogins(systemClock)
 
 export function proxyError(what: string, reason: string): TransportError {
-  return new TransportError('TRANSPORT_PROXY', `${what}: ${reason}`, { kind: 'recoverable' })
+  return attemptError('TRANSPORT_PROXY', what, reason, { kind: 'recoverable' })
 }
 
 const withoutLogin: LoginAttempt = {

@@ -96,6 +96,7 @@ class QuicListener implements Listener {
       },
       (cause) => {
         // After `close` every call fails, so the loop has to end.
+        // biome-ignore lint/plugin: the text is that of the QUIC package
         if (this.#freed !== undefined || /server closed/.test(String(cause))) return
         this.#failures.note({ reason: String(cause) })
         setImmediate(() => this.#takeHandshake())

@@ -7,7 +7,14 @@
 import { connect, isIP, type LookupFunction, type NetConnectOpts, type Socket } from 'node:net'
 import { tcpAddress } from '../address.ts'
 import type { TcpEndpoint } from '../address-place.ts'
-import { integerOption, systemCode, TransportError, timeoutError } from '../errors.ts'
+import {
+  attemptError,
+  integerOption,
+  problemOf,
+  systemCode,
+  type TransportError,
+  timeoutError,
+} from '../errors.ts'
 import { dialTimeoutMsMax, directConnectMs, directHandshakeMs } from '../limits.ts'
 import { isBypassed } from '../proxy/bypass-list.ts'
 import { chooseProxy, type ProxyChoice, type ProxyOptions } from '../proxy/proxy-choice.ts'
@@ -113,7 +120,7 @@ async function dialThrough<Outcome extends Connection>(
 ): Promise<Outcome> {
   const { what, endpoint, signal } = dial
   if (!proxy.server.ok)
-    throw new TransportError('TRANSPORT_PROXY', `${what}: ${proxy.server.fault}`, { kind: 'usage' })
+    throw attemptError('TRANSPORT_PROXY', what, proxy.server.fault, { kind: 'usage' })
   const server = proxy.server.value
   const { host, port, family } = endpoint
   const target = isIP(host) ? tcpAddress(host, port) : `/dns${family || ''}/${host}/tcp/${port}`
@@ -139,9 +146,13 @@ async function dialThrough<Outcome extends Connection>(
     const isDown = login !== undefined && !isReached
     const reason = isDown
       ? `the proxy cannot be reached; check ${proxy.source} (${systemCode(cause) ?? 'ETIMEDOUT'})`
-      : reasonOf(error as Error, what)
-    const message = `${what}: through ${server.name}, ${reason}`
-    throw new TransportError(isDown ? 'TRANSPORT_PROXY' : code, message, { kind, cause })
+      : problemOf(error)
+    const problem = `through ${server.name}, ${reason}`
+    throw attemptError(isDown ? 'TRANSPORT_PROXY' : code, what, problem, {
+      kind,
+      cause,
+      reason: 'through_proxy',
+    })
   }
 }
 
@@ -171,14 +182,14 @@ async function dialEither<Outcome extends Connection>(
   } catch (error) {
     const [own, proxied] = (error as AggregateError).errors as [TransportError, TransportError]
     if (proxied.code === 'TRANSPORT_ABORTED') throw proxied
-    const message = `${proxied.message}; directly, ${reasonOf(own, dial.what)}`
-    throw new TransportError(own.code, message, { kind: own.kind, cause: own.cause })
+    const problem = `${problemOf(proxied)}; directly, ${problemOf(own)}`
+    throw attemptError(own.code, dial.what, problem, {
+      kind: own.kind,
+      cause: own.cause,
+      reason: proxied.reason,
+    })
   } finally {
     clearTimeout(timer)
     decided.abort()
   }
-}
-
-function reasonOf({ message }: Error, what: string): string {
-  return message.replace(`${what}: `, '')
 }

@@ -152,9 +152,11 @@ function open(socket: Socket, opening: Opening): Promise<ByteStream> {
     wrap: (webSocket) => webSocketStream(webSocket, endsOf(socket, suffixOf(endpoint), target)),
     explain: (cause) => {
       if (systemCode(cause) !== undefined) return undefined
-      const mend = /: 50[234]$/.test(cause.message)
+      // biome-ignore lint/plugin: the text is that of the package ws
+      const status = /: (\d{3})$/.exec(cause.message)?.[1] ?? ''
+      const mend = ['502', '503', '504'].includes(status)
         ? 'check that the agent behind the web server runs'
-        : /: 403$/.test(cause.message)
+        : status === '403'
           ? 'ask its owner to admit your network'
           : 'check the address and the path'
       const reason = `no WebSocket could be opened at ${path} (${cause.message}); ${mend}`

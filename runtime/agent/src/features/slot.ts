@@ -112,7 +112,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
 
   /** The same for new work, which a feature that is closing does not get. */
   openAnew(): Promise<FeatureDuties> {
-    return this.#isClosed ? Promise.reject(featureFault('the agent is closed')) : this.open()
+    return this.#isClosed ? Promise.reject(closedFault()) : this.open()
   }
 
   async openIfUsed(): Promise<FeatureDuties | undefined> {
@@ -185,7 +185,7 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
   }
 
   async #open(): Promise<FeatureDuties> {
-    if (this.#isClosed) throw featureFault('the agent is closed')
+    if (this.#isClosed) throw closedFault()
     const { name, stores = [] } = this.feature
     const { path: home } = this.host.home
     for (const { path, writers } of stores) {
@@ -271,4 +271,8 @@ export class Slot implements FeatureSlot<FeatureDuties, Attachment> {
 
 function isHealthLine(line: Partial<HealthLine> | undefined): boolean {
   return ['ok', 'warning', 'fault'].includes(line?.state ?? '') && typeof line?.says === 'string'
+}
+
+function closedFault(): NodeError {
+  return new NodeError('NODE_FEATURE', 'the agent is closed', { kind: 'usage', reason: 'closed' })
 }

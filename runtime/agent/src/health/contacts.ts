@@ -9,6 +9,7 @@ import type { Releases, Session } from '@myelin/session'
 export interface Failure {
   readonly code: string
   readonly reason: string
+  readonly errorReason?: string | undefined
 }
 
 export interface Contact {
@@ -21,7 +22,7 @@ export interface Contact {
   readonly bytesSent?: number
   readonly bytesReceived?: number
   /** Since when the agent has been calling in vain, on the monotonic clock, and the latest reason. */
-  readonly failing?: { readonly sinceMs: number; readonly reason: string } | undefined
+  readonly failing?: (Failure & { readonly sinceMs: number }) | undefined
   /** When the latest attempt since the last session began, and when the next one is due, as Unix time in ms. */
   readonly calledMs?: number | undefined
   readonly retryMs?: number | undefined
@@ -40,9 +41,9 @@ const untried = {
   dials: undefined,
 } as const
 
-/** Whether a session has ended because the peer's agent closed. Only then does the peer give no reason. */
+/** Whether a session has ended because the peer's agent closed. */
 export function isStop(ending: Failure | undefined): boolean {
-  return ending?.code === 'SESSION_GOING_AWAY' && ending.reason.endsWith('(as the peer says)')
+  return ending?.errorReason === 'peer_stopped'
 }
 
 export class Contacts {
@@ -102,12 +103,13 @@ export class Contacts {
       const bytesSent = (before.bytesSent ?? 0) + event.stats.bytesSent
       const bytesReceived = (before.bytesReceived ?? 0) + event.stats.bytesReceived
       const times = { endedMs: nowMs, heardMs: Math.round(nowMs - event.silentMs) }
-      return { ...untried, ...times, ending: { code, reason }, bytesSent, bytesReceived }
+      const ending = { code, reason, errorReason: event.errorReason }
+      return { ...untried, ...times, ending, bytesSent, bytesReceived }
     }
     if (event.kind !== 'reconnecting') return undefined
     const sinceMs = before.failing?.sinceMs ?? this.#clock.monotonicMs()
     const fault = event.wasConnected ? undefined : reason
-    return { failing: { sinceMs, reason }, fault, retryMs: nowMs + event.retryMs }
+    return { failing: { sinceMs, code, reason }, fault, retryMs: nowMs + event.retryMs }
   }
 
   #change(agent: AgentId, change: Contact): void {

@@ -70,14 +70,14 @@ export function certificateLines(
   return [{ ...line, state: 'fault', says: expired, mend }]
 }
 
-/** `reason` is why the last call has failed. A peer that takes part in a handshake is running. */
-export function reachMend(agent: string, reason = ''): string {
+/** `code` is that with which the last call has failed. A peer that takes part in a handshake is running. */
+export function reachMend(agent: string, code = ''): string {
   const explain = `myelin explain ${agent}`
-  if (/\bSESSION_CERT/.test(reason))
+  if (code.startsWith('SESSION_CERT'))
     return 'that agent runs, but a certificate was refused at the last attempt; to see whose, run here and there: myelin doctor'
-  if (/\bSESSION_NOT_TRUSTED/.test(reason))
+  if (code === 'SESSION_NOT_TRUSTED')
     return `that agent runs, but one does not trust the other; use "myelin invite" and "myelin join", or see: ${explain}`
-  if (/\bSESSION_VERSION/.test(reason))
+  if (code === 'SESSION_VERSION')
     return 'that agent runs, but the two releases have no protocol in common; upgrade the older one'
   return `start that agent, or see which addresses were tried: ${explain}`
 }

@@ -73,18 +73,18 @@ function peerLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {
   if (kept.length === 0) return []
   const absent = kept.filter((agent) => !fabric.isConnected(agent))
   const away = absent.flatMap((agent) => {
-    const { sinceMs = Number.POSITIVE_INFINITY, reason } = contacts.of(agent).failing ?? {}
+    const { sinceMs = Number.POSITIVE_INFINITY, code, reason } = contacts.of(agent).failing ?? {}
     const forMs = clock.monotonicMs() - sinceMs
-    return forMs >= awayMsMax ? [{ agent, forMs, reason }] : []
+    return forMs >= awayMsMax ? [{ agent, forMs, code, reason }] : []
   })
   const line = { about: 'peers', check: 'reach', figures: { unreachable_peers: away.length } }
   const says = `${kept.length - absent.length} of ${kept.length} configured or joined peers connected`
   if (away.length === 0) return [{ ...line, state: 'ok', says }]
-  return away.slice(0, linesMax).map(({ agent, forMs, reason }, at) => ({
+  return away.slice(0, linesMax).map(({ agent, forMs, code, reason }, at) => ({
     ...line,
     state: 'warning',
     says: `${nameOf(core, agent)} has not been reached for ${spanText(forMs)}: ${reason}${others(at, away.length)}`,
-    mend: reachMend(agent, reason),
+    mend: reachMend(agent, code),
   }))
 }
 

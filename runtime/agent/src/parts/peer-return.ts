@@ -82,7 +82,7 @@ class PeerReturn implements Disposable {
     }
     if (event.kind !== 'disconnected') return
     if (event.durationMs >= stableMs) this.#attempts.delete(event.agent)
-    const isIntended = event.code === 'SESSION_CLOSED' || event.reason.includes('evicted: ')
+    const isIntended = event.code === 'SESSION_CLOSED' || event.errorReason === 'evicted'
     if (!isIntended) this.#callLater(event.agent)
   }
 

@@ -204,10 +204,10 @@ export class HomeRequirements {
     const stated = statedIn(this.#home, value)
     const groups = requiredSettings.map(groupOf)
     // A condition between settings may be met by another source.
-    const hidesOne = ({ path, problem }: ConfigurationFault): boolean =>
+    const hidesOne = ({ path, reason }: ConfigurationFault): boolean =>
       requiredSettings.includes(path)
         ? !stated.has(path)
-        : groups.includes(groupOf(path)) && /is not a (?:setting|group)/.test(problem)
+        : groups.includes(groupOf(path)) && (reason === 'unknown_setting' || reason === 'no_group')
     if (isOwn) this.faults.push(...file.faults, ...faults.filter(hidesOne))
     // A mistyped name withdraws nothing.
     const isSound =

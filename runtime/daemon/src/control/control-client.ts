@@ -1,7 +1,7 @@
 // The client of the control endpoint (control.ts).
 
 import { LineReader, MyelinError, shellWord } from '@myelin/base'
-import { NodeError } from '@myelin/feature'
+import { NodeError, reasonOfFault } from '@myelin/feature'
 import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
 import { type ByteStream, ipc, TransportError } from '@myelin/transport'
 import { nearControlAddress } from './control-address.ts'
@@ -155,6 +155,6 @@ class ControlClient implements Control {
   }
 }
 
-function errorOf({ code, message, ...details }: ControlFault): MyelinError {
-  return new MyelinError(code, message, details)
+function errorOf(fault: ControlFault): MyelinError {
+  return new MyelinError(fault.code, fault.message, { kind: fault.kind, ...reasonOfFault(fault) })
 }

@@ -12,6 +12,7 @@ import {
   utf8Encode,
 } from '@myelin/base'
 import { count, type Fields, fieldFault, isRecord } from '@myelin/base/check'
+import { type NodeError, parameterFault } from '@myelin/feature'
 import { fromJsonForm, packJsonForm } from '@myelin/feature/calls'
 import type { ControlMethod, ControlRequest, ControlResponse } from './control-protocol.ts'
 import { controlLineBytesMax } from './limits.ts'
@@ -39,7 +40,7 @@ export function parseControlRequest(line: Uint8Array, methods: MethodChecks): Pa
   const known = typeof method === 'string' ? methods.get(method) : undefined
   if (known === undefined) return wrong(id, unknownMethod(methods))
   if (!isRecord(params)) return wrong(id, 'params must be an object')
-  const problem = checkParams(method as string, known.schema, params)
+  const problem = checkParams(method as string, known.schema, params)?.message
   if (problem !== undefined) return wrong(id, problem)
   return ok({ id, method: method as ControlMethod, params: params as ControlRequest['params'] })
 }
@@ -64,13 +65,16 @@ export function checkParams(
   method: string,
   schema: Fields,
   params: Readonly<Record<string, unknown>>,
-): string | undefined {
+): NodeError | undefined {
   const fault = fieldFault(schema, params)
   if (fault === undefined) return undefined
   const { name, check } = fault
   return check
-    ? `${method}: ${name} must be ${check.expects}`
-    : `${method} has no parameter ${shown(name)}`
+    ? parameterFault(`${method}: ${name} must be ${check.expects}`, {
+        reason: 'invalid_parameter',
+        data: { name },
+      })
+    : parameterFault(`${method} has no parameter ${shown(name)}`, { reason: 'unknown_parameter' })
 }
 
 export function unknownMethod(methods: MethodChecks): string {

@@ -12,7 +12,14 @@ import {
 import { MyelinError, withDeadline } from '@myelin/base'
 import type { ControlPeer } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
-import { type MethodCalls, NodeError, parameterFault, peerFault, quoted } from '@myelin/feature'
+import {
+  type MethodCalls,
+  NodeError,
+  notRunningFault,
+  parameterFault,
+  peerFault,
+  quoted,
+} from '@myelin/feature'
 import { readFingerprint } from '@myelin/home'
 import {
   type AgentId,
@@ -72,7 +79,8 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   health: (_params, { agent }) => agent.health(),
   'feature-end': async ({ name }, { agent }) => {
     const feature = runnerOf(agent).features.find((one) => one.name === name)
-    if (feature === undefined) throw parameterFault(`there is no feature ${quoted(name)}`)
+    if (feature === undefined)
+      throw parameterFault(`there is no feature ${quoted(name)}`, { reason: 'unknown_feature' })
     await agent.features.end(feature)
     return {}
   },
@@ -356,7 +364,7 @@ const subscriberWaitMs = 3000
 
 function listenersOf({ listeners }: CallParts): ControlListeners {
   if (listeners !== undefined) return listeners
-  throw parameterFault('this agent is not running as a service; start it with: myelin up')
+  throw notRunningFault()
 }
 
 async function publish(

@@ -73,8 +73,8 @@ export async function callControlMethod<Name extends ControlMethod>(
   const method = table.get(name)
   const problem = method
     ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
-    : unknownMethod(table)
-  if (problem !== undefined) throw parameterFault(problem)
+    : parameterFault(unknownMethod(table), { reason: 'unknown_method' })
+  if (problem !== undefined) throw problem
   coreOf(parts.agent).homeWatch.refresh()
   return (await method?.call(params, parts)) as ControlMethods[Name]['result']
 }

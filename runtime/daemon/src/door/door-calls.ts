@@ -14,7 +14,7 @@ import {
   misuse,
   packedFlag,
 } from '@myelin/door'
-import { type DoorCaller, parameterFault } from '@myelin/feature'
+import type { DoorCaller } from '@myelin/feature'
 import { type CallForm, jsonCall, packedCall } from '@myelin/feature/calls'
 import { type AgentId, decodeJoinToken } from '@myelin/identity'
 import { checkParams } from '../control/control-lines.ts'
@@ -60,7 +60,9 @@ export function methodFor(
       const found = await offer
       if (found === undefined) {
         const all = [...(await doorOffers(features)).keys()].join(', ')
-        throw misuse(`there is no call "${asked.type}"; use one of ${all}`)
+        throw misuse(`there is no call "${asked.type}"; use one of ${all}`, {
+          reason: 'unknown_method',
+        })
       }
       method = permit(found, asked, { ...program, connection })
       return await method.run(signal)
@@ -126,8 +128,8 @@ function coreMethod(
 ): Omit<PermittedMethod, 'check'> {
   const name = type as keyof typeof doorMethods
   const { params, encode } = read(flags & packedFlag ? packedCall : jsonCall, payload)
-  const problem = checkParams(name, doorMethods[name].params, params)
-  if (problem !== undefined) throw parameterFault(problem)
+  const fault = checkParams(name, doorMethods[name].params, params)
+  if (fault !== undefined) throw fault
   return {
     run: async (signal) => await coreCalls[name](params as never, { agent, rights, clock, signal }),
     // Reasons and advice can quote the addresses of peers, with their keys.

@@ -198,7 +198,7 @@ function isRelation({ problem }: ConfigurationFault, { declared }: Reading): boo
 
 /** Uses only words of our own, because the fault quotes the value or the unknown name. */
 function wordsFor(fault: ConfigurationFault, reading: Reading) {
-  const { path, problem, expected, origin } = fault
+  const { path, problem, expected, origin, reason } = fault
   const setting = reading.declared.leaves.get(path)
   const from = { environment: ' in the environment', flag: ' in an option' }[origin.kind as string]
   if (isRelation(fault, reading))
@@ -207,7 +207,7 @@ function wordsFor(fault: ConfigurationFault, reading: Reading) {
     const message = `The value of ${path}${from ?? ''} is not allowed.`
     return { setting: path, message, mend: `Expected: ${expectation(setting)}.` }
   }
-  if (problem === 'is not a setting')
+  if (reason === 'unknown_setting')
     return { message: `A name${from ?? ' here'} is no setting.`, mend: `Expected: ${expected}.` }
   const message =
     origin.kind === 'default'

@@ -19,8 +19,8 @@ async function presentLines() {
   const lines = [...(await doorOffers())].map(([name, { caller }]) => `${name} is for ${caller}`)
   for (const [method, { schema }] of await loadMethods(builtInFeatures))
     for (const [name, check] of Object.entries(schema)) {
-      const faults = probes.map((probe) =>
-        checkParams(method, { [name]: check }, { [name]: probe }),
+      const faults = probes.map(
+        (probe) => checkParams(method, { [name]: check }, { [name]: probe })?.message,
       )
       const accepted = faults.map((fault) => (fault === undefined ? 'y' : '.')).join('')
       lines.push(`${accepted} ${faults.find(Boolean) ?? `${method}: ${name}`}`)

@@ -122,6 +122,6 @@ test('a backdated certificate causes a warning only when its renewal is overdue'
 
 test('the advice for a refused handshake is not to start the peer', () => {
   for (const code of ['SESSION_CERTIFICATE', 'SESSION_CERTIFICATE_EXPIRED', 'SESSION_NOT_TRUSTED'])
-    assert.match(reachMend('ann', `${code}: refused`), /^that agent runs/)
-  assert.match(reachMend('ann', 'connect ECONNREFUSED'), /^start that agent/)
+    assert.match(reachMend('ann', code), /^that agent runs/)
+  assert.match(reachMend('ann', 'TRANSPORT_REFUSED'), /^start that agent/)
 })

@@ -12,11 +12,19 @@ public final class MyelinException extends RuntimeException {
     private static final long serialVersionUID = 1;
     private final String code;
     private final String kind;
+    private final String reason;
+    private final transient Map<?, ?> data;
 
     MyelinException(String code, String message, String kind) {
+        this(code, message, kind, null, Map.of());
+    }
+
+    private MyelinException(String code, String message, String kind, String reason, Map<?, ?> data) {
         super(message);
         this.code = code;
         this.kind = kind;
+        this.reason = reason;
+        this.data = data;
     }
 
     public String code() {
@@ -26,6 +34,16 @@ public final class MyelinException extends RuntimeException {
     /** recoverable, protocol, usage or fatal. */
     public String kind() {
         return kind;
+    }
+
+    /** Tells the cases of one code apart. It is null for most errors. */
+    public String reason() {
+        return reason;
+    }
+
+    /** The texts, numbers and booleans that belong to the reason, by their names. */
+    public Map<?, ?> data() {
+        return data == null ? Map.of() : data;
     }
 
     @Override
@@ -44,7 +62,12 @@ public final class MyelinException extends RuntimeException {
     /** Reads the payload of a fail frame. */
     static MyelinException of(Frame frame) {
         if (Json.read(frame.payload()) instanceof Map<?, ?> fault && fault.get("code") instanceof String code)
-            return new MyelinException(code, "" + fault.get("message"), "" + fault.get("kind"));
+            return new MyelinException(
+                    code,
+                    "" + fault.get("message"),
+                    "" + fault.get("kind"),
+                    fault.get("reason") instanceof String reason ? reason : null,
+                    fault.get("data") instanceof Map<?, ?> data ? data : Map.of());
         return new MyelinException("DOOR_PROTOCOL", "the agent sent an error without a code", "protocol");
     }
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
+import re
 import subprocess
 import threading
 import time
@@ -78,7 +79,11 @@ class Child:
         """Why the agent did not start. It has ended."""
         await until(lambda: not self._reading.is_alive(), 1)
         reason = " ".join(self._last_lines) or f"it ended with code {self.process.returncode}"
-        return MyelinError("DOOR_CLOSED", f"the agent did not start: {reason}", "usage")
+        # The command prints the code of its error in front of the message.
+        printed = re.search(r"\berror: ([A-Z_]+): ", reason)
+        data = {"code": printed[1]} if printed else {}
+        message = f"the agent did not start: {reason}"
+        return MyelinError("DOOR_CLOSED", message, "usage", reason="start_failed", data=data)
 
 
 async def until(condition: Callable[[], bool], seconds: float) -> bool:

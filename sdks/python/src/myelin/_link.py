@@ -171,10 +171,16 @@ class Link(Connection):
         return done
 
     def fail(
-        self, number: int, code: str, message: str, kind: str = "fatal", options: dict[str, Any] | None = None
+        self,
+        number: int,
+        code: str,
+        message: str,
+        kind: str = "fatal",
+        options: dict[str, Any] | None = None,
+        **why: Any,
     ) -> None:
         # The text of an exception can have any length, and characters that UTF-8 lacks.
-        fault = {"code": code, "message": message[:_FAULT_CHARACTERS_MAX], "kind": kind}
+        fault = {"code": code, "message": message[:_FAULT_CHARACTERS_MAX], "kind": kind, **why}
         payload = json.dumps(fault, separators=(",", ":"), ensure_ascii=False).encode(errors="replace")
         self.write(f.head(f.FAIL, number, options=options, payload_bytes=len(payload)), payload)
 

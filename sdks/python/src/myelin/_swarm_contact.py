@@ -57,7 +57,7 @@ class Contact:
         try:
             await self._ask("register", self._registration)
         except MyelinError as error:
-            is_for_now = "try again later" in error.message or "standing by" in error.message
+            is_for_now = error.reason in ("coordinator_full", "standing_by")
             if error.code != "FABRIC_HANDLER_REFUSED" or is_for_now:
                 raise
             raise MyelinError(error.code, error.message, "usage") from error

@@ -70,7 +70,7 @@ async def _join_once(agent: Agent, token: str) -> str:
     try:
         return str((await _join_for_one_training(agent, token))["agent"])
     except MyelinError as error:
-        if "SESSION_TOKEN_UNKNOWN" not in str(error):
+        if error.code != "SESSION_TOKEN_UNKNOWN":
             raise
         hint = (
             "a token belongs to the first agent that uses it, so a worker that may start again needs "

@@ -21,7 +21,7 @@ from ._threads import Threads
 from ._transfers import HEAD
 from .channels import Credit, Handler
 from .contracts import Contract
-from .errors import AgentGone, MyelinError, Refused
+from .errors import AgentGone, MyelinError, Refused, reason_to_send
 from .messages import Message
 
 log = logging.getLogger("myelin")
@@ -158,7 +158,7 @@ class Handling(Credit):
             if not is_stopped and not isinstance(error, asyncio.CancelledError):
                 log.error("the handler of %r failed", message.type, exc_info=error)
         if number != 0 and not is_gone:
-            self.link.fail(number, code, str(error))
+            self.link.fail(number, code, str(error), **reason_to_send(error))
 
     def ended(self, error: Exception | None) -> None:
         if isinstance(error, AgentGone):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 
@@ -129,7 +128,7 @@ def requiring(lock: Lock | None, link: Link) -> Generator[dict[str, Any], None, 
     try:
         yield {"lock": lock._number}
     except MyelinError as error:
-        if error.code != "NODE_CLUSTER" or not re.search(r"^the lock .* is lost", error.message, re.DOTALL):
+        if error.code != "NODE_CLUSTER" or error.reason != "lock_lost":
             raise
         lock._lose()
         raise LockLost(lock.key) from None

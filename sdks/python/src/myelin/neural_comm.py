@@ -81,7 +81,7 @@ class NeuralComm:
         try:
             await self.agent.start()
         except MyelinError as error:
-            if "QUIC needs the package" not in str(error):
+            if error.data.get("code") != "TRANSPORT_UNAVAILABLE":
                 raise
             log.warning("QUIC is not installed, so the agent uses TCP")
             self.agent = self._make(listen=_LISTEN["tcp"])

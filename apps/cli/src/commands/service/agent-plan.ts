@@ -2,7 +2,7 @@
 
 import { realpathSync, statSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
-import { ownVersion, redactAddresses } from '@myelin/base'
+import { hasReason, ownVersion, redactAddresses } from '@myelin/base'
 import { CliError, cacheFolderOf, lastingProgram, linkedPath, type Output } from '@myelin/command'
 import {
   type AgentRequest,
@@ -28,8 +28,7 @@ export async function serviceSettings(request: AgentRequest): Promise<AgentSetti
     return await loadAgentSettings({ ...request, mustBeSure: true })
   } catch (cause) {
     const { SUDO_UID } = request.environment
-    if (!SUDO_UID || !String(cause).includes(`belongs to another user (uid ${SUDO_UID},`))
-      throw cause
+    if (!hasReason(cause, 'foreign_owner') || cause.data?.uid !== Number(SUDO_UID)) throw cause
     const problem = 'the files of this agent are yours, and root does not read them'
     const hint = 'run this without sudo in front, and with --system --sudo'
     throw new CliError('CLI_CONFIGURATION', `${problem}; ${hint}`, { cause })

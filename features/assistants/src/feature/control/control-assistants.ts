@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { type Clock, silentLogger } from '@myelin/base'
 import type { FeatureCall, MethodCalls } from '@myelin/feature'
-import { parameterFault } from '@myelin/feature'
+import { notRunningFault, parameterFault } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { LocalService } from '../http/local-service.ts'
@@ -49,8 +49,7 @@ const calls: MethodCalls<Methods, Call> = {
   },
   'assistant-mcp': async ({ version, hasChannel = false, ...newcomer }, call) => {
     const { slot, signal, takeOver } = call
-    if (takeOver === undefined)
-      throw parameterFault('MCP needs a running agent; start it with: myelin up')
+    if (takeOver === undefined) throw notRunningFault('MCP needs a running agent')
     const { serveAssistantLines } = await import('../mcp/assistant-lines.ts')
     const assistant = await (await slot.open()).join(newcomer)
     noteSession(slot, assistant, newcomer, signal)
@@ -120,5 +119,5 @@ async function teamOf({ slot }: Call): ReturnType<AgentAssistants['team']> {
 
 function serviceOf({ service }: Call): LocalService {
   if (service !== undefined) return service
-  throw parameterFault('this agent is not running as a service; start it with: myelin up')
+  throw notRunningFault()
 }

@@ -53,7 +53,7 @@ const missing = {
 
 export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster {
   const client = new DoorClient(door, {
-    refusal: clusterFault,
+    refusal: (message) => clusterFault(message),
     classOf: async (code) =>
       code.startsWith('CONSENSUS_')
         ? (await import('@myelin/consensus')).ConsensusError

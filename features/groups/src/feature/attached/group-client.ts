@@ -10,9 +10,10 @@ export type GroupClient = DoorClient<GroupMethods>
 
 export function groupClient(door: ProgramDoor<GroupMethods>): GroupClient {
   return new DoorClient(door, {
-    refusal: (message) => {
-      const code = /: (group|proposal) must be/.test(message) ? 'GROUP_UNKNOWN' : 'GROUP_INPUT'
-      return new GroupError(code, message, { kind: 'usage' })
+    refusal: (message, why) => {
+      const name = why?.reason === 'invalid_parameter' && why.data?.name
+      const code = name === 'group' || name === 'proposal' ? 'GROUP_UNKNOWN' : 'GROUP_INPUT'
+      return new GroupError(code, message, { kind: 'usage', ...why })
     },
     classOf: (code) => (code.startsWith('GROUP_') ? GroupError : undefined),
   })

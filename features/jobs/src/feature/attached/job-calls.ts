@@ -32,7 +32,7 @@ export async function callJobs<Method extends keyof JobMethods>(
 export function asJobError(door: ProgramDoor<JobMethods>, error: unknown): unknown {
   if (!(error instanceof MyelinError)) return error
   const { code, message } = error
-  const isClosing = code === 'NODE_FEATURE' && message === 'the agent is closed'
+  const isClosing = code === 'NODE_FEATURE' && error.reason === 'closed'
   if (!isClosing && !/_CLOSED$|^NODE_DAEMON_ABSENT$/.test(code))
     return code.startsWith('JOB_')
       ? jobError(code as JobErrorCode, message, undefined, error)

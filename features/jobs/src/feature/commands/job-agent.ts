@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import { MyelinError } from '@myelin/base'
+import { hasReason, MyelinError } from '@myelin/base'
 import {
   type AgentCalls,
   type AgentChoice,
@@ -62,7 +62,7 @@ export async function inTurn<Value>(
     try {
       return await work()
     } catch (error) {
-      const isTaken = codeOf(error) === 'JOB_STORE' && /another process/.test(String(error))
+      const isTaken = codeOf(error) === 'JOB_STORE' && hasReason(error, 'in_use')
       if (!isTaken || performance.now() > endMs) throw harmless(error)
     }
 }

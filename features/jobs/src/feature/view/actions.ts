@@ -34,8 +34,13 @@ export async function actOnJobs(
       ? actOnJob(location, name, id, given)
       : actOnQueue(jobs, location, name, { ...given, queue }))
   } catch (error) {
-    if (!hasCode(error, 'JOB_UNREACHABLE') || /may have been/.test(error.message)) throw error
-    throw jobError('JOB_UNREACHABLE', `${error.message}; it may have happened all the same`, error)
+    if (!hasCode(error, 'JOB_UNREACHABLE') || error.reason === 'in_doubt') throw error
+    throw jobError(
+      'JOB_UNREACHABLE',
+      `${error.message}; it may have happened all the same`,
+      error,
+      { reason: 'in_doubt' },
+    )
   }
 }
 

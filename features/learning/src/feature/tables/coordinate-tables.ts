@@ -135,7 +135,7 @@ export async function coordinateTables(
       )
     }
     // A site of this machine also tells the line and the cell.
-    if (error.message.includes(' has left: ') && sites.length > 0)
+    if (error.reason === 'site_left' && sites.length > 0)
       await Promise.race([...sites.map(({ exited }) => exited), sleep(systemClock, graceMs)])
     failure.signal.throwIfAborted()
     if (home === undefined) throw error

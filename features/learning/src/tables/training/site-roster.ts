@@ -188,7 +188,7 @@ export class SiteRoster implements Disposable {
       ? faulty > Math.max(liarsAmong(wanted), wanted - this.#sitesMin)
       : this.sites.length <= this.#sitesMin
     if (fault !== undefined && isNeeded)
-      this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`))
+      this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`, 'site_left'))
     const status =
       progress === undefined ? { state: 'idle' as const } : { state: 'busy' as const, progress }
     tell({ kind: 'status', worker: from, status })
@@ -345,6 +345,6 @@ export function nameOf({ presence, agent }: KnownSite): string {
   return `the site ${shown(presence.name)} (…${agent.slice(-6)})`
 }
 
-function failed(message: string): LearningError {
-  return new LearningError('LEARNING_SWARM_FAILED', message, { kind: 'recoverable' })
+function failed(message: string, reason?: string): LearningError {
+  return new LearningError('LEARNING_SWARM_FAILED', message, { kind: 'recoverable', reason })
 }

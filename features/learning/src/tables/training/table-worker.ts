@@ -157,7 +157,7 @@ class TableWorker implements Disposable {
         if (trouble === undefined) heardMs = clock.monotonicMs()
         else if (trouble instanceof MyelinError && trouble.code === 'FABRIC_HANDLER_REFUSED')
           throw failed(
-            trouble.message.includes('unknown action')
+            trouble.reason === 'unknown_action'
               ? 'this training is not on tables; leave out --data'
               : trouble.message,
           )
