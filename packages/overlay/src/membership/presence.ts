@@ -68,6 +68,8 @@ export interface Presence extends PresenceFields {
   readonly incarnation: number
   /** True if the agent is leaving. */
   readonly isLeaving: boolean
+  /** The tags as they were signed, if they are not the topics followed by the tag for batches. */
+  readonly signedTags?: readonly string[]
   /** The encoded presence with its signature. */
   readonly encoded: Uint8Array
 }
@@ -118,7 +120,7 @@ function encodeBody(body: PresenceBody): Uint8Array {
     .map(utf8Encode)
     .filter(({ length }) => length <= limits.presenceAddressBytesMax)
     .slice(0, limits.presenceAddressesMax)
-  const topics = [...body.topics, readsBatchesTag].slice(0, limits.presenceTopicsMax)
+  const tags = body.signedTags ?? tagsOf(body.topics)
   const writer = new ByteWriter(256, limits.presenceBytesMax)
   writer.u8(version).put(publicKeyOf(body.agent)).u53(body.incarnation)
   const { position } = body
@@ -126,13 +128,17 @@ function encodeBody(body: PresenceBody): Uint8Array {
   const kept = name.length <= limits.presenceNameBytesMax ? name : new Uint8Array(0)
   writer.u8(kept.length).put(kept).u8(addresses.length)
   for (const address of addresses) writer.bytes16(address)
-  writer.u8(topics.length)
-  for (const tag of topics) writer.put(hexDecode(tag) as Uint8Array)
+  writer.u8(tags.length)
+  for (const tag of tags) writer.put(hexDecode(tag) as Uint8Array)
   if (position !== undefined)
     writer
       .u32(Math.round((position.latitude + 90) * unitsOfDegree))
       .u32(Math.round((position.longitude + 180) * unitsOfDegree))
   return writer.bytes16(body.pass ?? new Uint8Array(0)).finish()
+}
+
+function tagsOf(topics: readonly string[]): readonly string[] {
+  return [...topics, readsBatchesTag].slice(0, limits.presenceTopicsMax)
 }
 
 function decodeBody(reader: ByteReader): Omit<Presence, 'encoded' | 'agent'> | undefined {
@@ -155,6 +161,7 @@ function decodeBody(reader: ByteReader): Omit<Presence, 'encoded' | 'agent'> | u
   const topics = tags.filter((tag) => tag !== readsBatchesTag)
   const isLeaving = (flags & 1) !== 0
   const further = {
+    ...(tags.join() !== tagsOf(topics).join() && { signedTags: tags }),
     ...(position && { position }),
     ...(pass.length > 0 && { pass }),
   }
