@@ -184,3 +184,33 @@ bothWays(
   },
   ['program 1', 'owner 2', 'program 3', 0],
 )
+
+bothWays(
+  'a job is dead at once for the error of a spent step or for its cause, and not for its text',
+  async ({ agent }) => {
+    let steps = 0
+    const wrappers = [
+      (error: Error) => error,
+      (cause: Error) => new Error('not paid', { cause }),
+      (error: Error) => new Error(error.message),
+    ]
+    const pay = () => Promise.reject(new Error(`declined ${++steps}`))
+    agent.jobs.work<number>('q', ({ step, input }) =>
+      step('pay', pay, { attempts: 1 }).catch((error) => Promise.reject(wrappers[input]?.(error))),
+    )
+    const attempts = []
+    for (const index of wrappers.keys()) {
+      const job = await agent.jobs.submit('q', index, { attempts: 3, backoffMs: 0 })
+      attempts.push([await codeOf(() => job.result()), (await job.status()).attempt])
+    }
+    return [attempts, steps]
+  },
+  [
+    [
+      ['JOB_DEAD', 1],
+      ['JOB_DEAD', 1],
+      ['JOB_DEAD', 3],
+    ],
+    3,
+  ],
+)
