@@ -322,17 +322,16 @@ function optionsOf(path: string): DatabaseOptions {
     access: 'one-writer',
     format: { schema, migrations, unknown: (found) => unknownFormat(path, found) },
     pragmas: 'PRAGMA synchronous = FULL; PRAGMA secure_delete = ON',
-    inUse: (cause) =>
-      new NodeError('NODE_AUDIT', inUse, { kind: 'usage', cause, reason: 'in_use' }),
+    inUse: (cause) => auditError(inUse, cause, 'in_use'),
   }
 }
 
 function checkpoint(database: Database): void {
   if (!database.checkpoint())
-    throw new NodeError(
-      'NODE_AUDIT',
+    throw auditError(
       'another process keeps reading the audit log; try again later',
-      { kind: 'usage', reason: 'in_use' },
+      undefined,
+      'in_use',
     )
 }
 
@@ -357,6 +356,6 @@ function damaged(path: string, what: string): NodeError {
   )
 }
 
-export function auditError(message: string, cause?: unknown): NodeError {
-  return new NodeError('NODE_AUDIT', message, { kind: 'usage', cause })
+export function auditError(message: string, cause?: unknown, reason?: string): NodeError {
+  return new NodeError('NODE_AUDIT', message, { kind: 'usage', cause, reason })
 }

@@ -30,4 +30,4 @@ export type AuditQuestion = {
 export type AuditAnswer =
   | { readonly kind: 'opened'; readonly head: TreeHead; readonly checkpoint: string | undefined }
   | { readonly kind: 'answer'; readonly value: unknown }
-  | { readonly kind: 'failed'; readonly message: string }
+  | { readonly kind: 'failed'; readonly message: string; readonly reason: string | undefined }

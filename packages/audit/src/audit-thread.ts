@@ -1,7 +1,7 @@
 // Writes an audit log in a thread of its own, so that hashing and syncing do not delay messages.
 
 import { parentPort, workerData } from 'node:worker_threads'
-import { describeError } from '@myelin/base'
+import { describeError, readReason } from '@myelin/base'
 import { NodeError } from '@myelin/feature'
 import { archiveEntries } from './audit-archive.ts'
 import { AuditDatabase } from './audit-database.ts'
@@ -20,12 +20,12 @@ try {
       if (question.kind === 'reopen') log = log.reopened()
       tell({ kind: 'answer', value: answerTo(log, question) })
     } catch (error) {
-      tell({ kind: 'failed', message: reasonOf(error) })
+      tell({ kind: 'failed', message: reasonOf(error), reason: readReason(error).reason })
     }
     if (question.kind === 'close') port.close()
   })
 } catch (error) {
-  tell({ kind: 'failed', message: reasonOf(error) })
+  tell({ kind: 'failed', message: reasonOf(error), reason: readReason(error).reason })
 }
 
 function answerTo(log: AuditDatabase, { kind, asks }: AuditQuestion): unknown {

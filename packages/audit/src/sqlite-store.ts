@@ -42,7 +42,8 @@ export class SqliteAuditStore implements AuditStore {
     worker.on('message', (answer: AuditAnswer) => {
       const question = asked.shift()
       if (asked.length === 0) worker.unref()
-      if (answer.kind === 'failed') question?.reject(auditError(answer.message))
+      if (answer.kind === 'failed')
+        question?.reject(auditError(answer.message, undefined, answer.reason))
       else question?.resolve(answer.kind === 'answer' ? answer.value : answer)
     })
     const died = (cause?: unknown) => {
