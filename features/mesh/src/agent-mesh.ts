@@ -1,277 +1,81 @@
-// An agent in a mesh: membership and gossip over its sessions. It keeps sessions with its
-// neighbours and with the members that it talks to, not with all members. A session starts with the
-// first message, and the pool closes it when it is no longer needed.
+// The mesh as a program has it.
 
-import { type Clock, choreClock, type Logger, type Random } from '@myelin/base'
-import type { CoreConfiguration } from '@myelin/config'
-import { explicitValue } from '@myelin/config'
-import type { PublicationHandler, TopicMemory } from '@myelin/fabric'
-import {
-  type BroadcastOutcome,
-  type Handler,
-  isCallable,
-  type PeerTarget,
-  type Received,
-  type ServedTopic,
+import type {
+  BroadcastOutcome,
+  Handler,
+  PeerTarget,
+  PublicationHandler,
+  Received,
 } from '@myelin/fabric'
-import type { Home } from '@myelin/home'
 import type { AgentId, PeerRecord } from '@myelin/identity'
-import {
-  encodeOffer,
-  everybodyTag,
-  type Member,
-  Membership,
-  type MembershipEvent,
-  type MembershipParts,
-  nearestFirst,
-  offerOf,
-  type RelayOffer,
-  signView,
-  tagOf,
-  topicId,
-} from '@myelin/overlay'
-import { isLiving } from '@myelin/overlay/basics'
-import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
-import { Anycast, type AnycastOptions } from './anycast.ts'
-import { boundedTopology } from './bounded/bounded-topology.ts'
-import { BoundedView } from './bounded/bounded-view.ts'
-import { type AnyMembership, MemberLink } from './member-link.ts'
-import { type MeshFindOptions, searchOf } from './member-search.ts'
+import type { Member, MembershipEvent, RelayOffer } from '@myelin/overlay'
+import type { AgentTopology } from './agent-topology.ts'
+import type { AnycastOptions } from './anycast.ts'
+import type { MeshFindOptions } from './member-search.ts'
 import type { MeshSubscribeOptions } from './mesh-gossip.ts'
-import { MeshGossip } from './mesh-gossip.ts'
-import type { MeshHost } from './mesh-host.ts'
-import { readMesh } from './mesh-metrics.ts'
-import { MeshPapers } from './mesh-papers.ts'
-import { MeshRecords } from './mesh-records.ts'
-import { multicast } from './multicast.ts'
-import { PaperSources } from './paper-sources.ts'
-import { prefixAddresses } from './prefix-addresses.ts'
-import { boundedTopicMembers, fullTopicMembers, type TopicMembers } from './topic-members.ts'
-
-export interface AgentMeshParts {
-  readonly agent: MeshHost
-  readonly configuration: CoreConfiguration
-  readonly home: Home
-  /** What the agent knows of its peers' topics. */
-  readonly topicMemory: TopicMemory
-  /** What the features of the agent do for other members. */
-  readonly offers: Partial<Omit<RelayOffer, 'run'>>
-  readonly clock: Clock
-  readonly random: Random
-  readonly logger: Logger
-}
 
 /** The members of the mesh, and the messages between them (docs/concepts/mesh.md). */
-export class AgentMesh implements AsyncDisposable {
+export interface AgentMesh {
   /** What this agent does to hide others, as it announces it. */
   readonly offer: RelayOffer
-  /** The mesh as features use it, which never reaches the programs of this agent. @internal */
-  readonly plain: AgentMesh = this
-  readonly #parts: AgentMeshParts
-  readonly #listeners = new Set<(event: MembershipEvent) => void>()
-  readonly #membership: AnyMembership
-  readonly #topics: TopicMembers
-  readonly #gossip: MeshGossip
-  readonly #anycast: Anycast
-  readonly #records: MeshRecords
-  readonly #papers: MeshPapers
-  readonly #open = new AsyncDisposableStack()
   /** Which members keep sessions with each other, and how the others are reached. */
   readonly topology: AgentTopology
-  /** Undefined with a full view. @internal */
-  readonly bounded: BoundedView | undefined
-
-  constructor(parts: AgentMeshParts) {
-    const { agent, configuration, home, clock, random } = parts
-    this.#parts = parts
-    this.offer = offerOf(parts.offers, clock.wallMs())
-    const { probeMs, ...gossipOptions } = configuration.mesh
-    const link = new MemberLink({
-      ...parts,
-      membership: () => this.#membership,
-      unreachable: (id) => this.bounded?.membership.unreachable(id),
-    })
-    const canCall = (id: AgentId) => link.canCall(id)
-    const membershipParts: MembershipParts = {
-      ...link.ports,
-      agent: agent.fabric.id,
-      signer: home.keys,
-      clock: choreClock(clock),
-      random,
-      options: { probeMs },
-      tell: (event) => {
-        this.#tell(event)
-        if (event.kind === 'failed') link.recall.add(event.member.agent)
-      },
-      describe: () => this.#describe(),
-    }
-    const bounded =
-      configuration.mesh.view === 'bounded' ? this.#openBounded(membershipParts) : undefined
-    this.bounded = bounded
-    if (bounded === undefined) {
-      const full = new Membership(membershipParts)
-      this.#membership = full
-      this.#topics = fullTopicMembers(full, canCall, random)
-    } else {
-      this.#membership = bounded.membership
-      this.#topics = boundedTopicMembers(agent.fabric.id, bounded)
-    }
-    const [membership, members] = [this.#membership, this.#topics]
-    const sources = new PaperSources({ membership, canCall, clock, isBounded: this.isBounded })
-    const common = { agent, home, clock, random, membership, canCall, sources }
-    const isSilent = (id: AgentId) => link.silence.isSilent(id)
-    this.#records = new MeshRecords({ ...common, fetching: (id) => papers.fetching(id) })
-    const papers: MeshPapers = new MeshPapers({ ...common, records: this.#records })
-    this.#papers = papers
-    this.#gossip = new MeshGossip({
-      ...common,
-      topicMemory: parts.topicMemory,
-      members,
-      papers,
-      isSilent,
-      options: gossipOptions,
-    })
-    const timeoutMs = explicitValue(configuration.request, 'timeoutMs')
-    this.#anycast = new Anycast({ fabric: agent.fabric, clock, random, timeoutMs, members })
-    this.#open.defer(() => membership.close())
-    for (const part of [this.#records, papers, this.#gossip, link]) this.#open.use(part)
-    link.listen()
-    readMesh(agent.metrics, { members: () => this.members(), counts: this.#gossip.counts })
-    membership.start()
-    this.topology = this.#open.use(
-      bounded === undefined
-        ? keepTopology({ agent, mesh: this, configuration, clock, canCall })
-        : boundedTopology(agent, this, bounded.membership),
-    )
-    const { topology } = this
-    const below = bounded && ((prefix: string) => nearestFirst(bounded.names.below(prefix), random))
-    agent.fabric.findOtherwise(prefixAddresses({ mesh: this, topology, canCall, below }))
-    link.enter()
-  }
-
   /** Whether this agent knows only a part of the members (docs/guides/large-meshes.md). */
-  get isBounded(): boolean {
-    return this.bounded !== undefined
-  }
-
+  readonly isBounded: boolean
   /**
    * All known members except this agent. Members that have failed or left are listed for a day. A
    * bounded view lists only those that this agent has heard lately.
    */
-  members(): Member[] {
-    return this.#membership.members()
-  }
-
-  member(agent: AgentId): Member | undefined {
-    return this.#membership.member(agent)
-  }
-
+  members(): Member[]
+  member(agent: AgentId): Member | undefined
   /** The living members that this agent may call, or those of them that subscribe to a topic. */
-  callable(topic?: string): Member[] {
-    const tag = topic === undefined ? everybodyTag : tagOf(topicId(topic))
-    void this.#topics.prepare(tag)
-    return this.#topics.reachable(tag)
-  }
-
+  callable(topic?: string): Member[]
   /**
    * Returns the living members with an id, a name or a topic. A bounded view looks them up, and
    * returns up to 32 that have answered.
    */
-  async find(options: MeshFindOptions): Promise<Member[]> {
-    const { key, matches } = searchOf(options)
-    const found = (await this.bounded?.living(key, options.signal)) ?? this.members()
-    return found.filter((member) => isLiving(member) && matches(member))
-  }
-
+  find(options: MeshFindOptions): Promise<Member[]>
   /** Whether a member has announced the topic. */
-  subscribes(agent: AgentId, topic: string): boolean {
-    return this.#topics.subscribes(agent, tagOf(topicId(topic)))
-  }
-
+  subscribes(agent: AgentId, topic: string): boolean
   /**
    * Returns the newest record of a member, signed by it, even if the member is away. Undefined if
    * no member has one.
    */
-  record(agent: AgentId): Promise<PeerRecord | undefined> {
-    return this.#records.get(agent)
-  }
-
+  record(agent: AgentId): Promise<PeerRecord | undefined>
   /** True if members have something new that supports an agent: its record with a mesh pass, or its certificate. */
-  introduce(agent: AgentId): Promise<boolean> {
-    return this.#papers.fetch(agent)
-  }
-
-  /** Does the same for every member. It is static, because programs do not need it. */
-  static introduceAll(mesh: AgentMesh): Promise<void> {
-    return mesh.#papers.fetchAll()
-  }
-
+  introduce(agent: AgentId): Promise<boolean>
   /** The members with which this agent keeps sessions. Their number grows with the logarithm of the mesh. */
-  neighbours(): AgentId[] {
-    return this.#membership.neighbours()
-  }
-
+  neighbours(): AgentId[]
   /** Reports each change, until disposed. */
-  watch(listener: (event: MembershipEvent) => void): Disposable {
-    this.#listeners.add(listener)
-    return { [Symbol.dispose]: () => void this.#listeners.delete(listener) }
-  }
-
+  watch(listener: (event: MembershipEvent) => void): Disposable
   /**
    * Joins the mesh through agents that were found, given as ids, names or multiaddrs that end in
    * `/p2p/<agent id>`. They need not be available yet. Throws `FABRIC_PEER_UNKNOWN` for an invalid
    * one.
    */
-  join(found: readonly PeerTarget[]): void {
-    for (const target of found) this.#membership.join(this.#parts.agent.fabric.resolve(target))
-  }
-
+  join(found: readonly PeerTarget[]): void
   /** Returns the known members and their states, signed by this agent. `openView` of `myelin/mesh` reads it. */
-  async view(): Promise<Uint8Array> {
-    const { agent, home, clock } = this.#parts
-    const { incarnation } = this.#membership
-    const members = [
-      { agent: agent.fabric.id, incarnation, state: 'alive' } as const,
-      ...this.members(),
-    ]
-    return await signView(home.keys, { members, takenMs: clock.wallMs() })
-  }
-
+  view(): Promise<Uint8Array>
   /** Call this when something that this agent announces has changed, such as its addresses. */
-  announce(): void {
-    this.#membership.announce()
-  }
-
+  announce(): void
   /**
    * Sends a message to the handlers of its type at all members. Resolves with the number of direct
    * recipients, which forward it.
    */
-  broadcast(type: string, payload: unknown): Promise<number> {
-    return this.#gossip.broadcast(type, payload)
-  }
-
+  broadcast(type: string, payload: unknown): Promise<number>
   /** Sends a message to these agents, each in its own session. Resolves when each has it or cannot receive it. */
-  multicast(to: readonly PeerTarget[], type: string, payload: unknown): Promise<BroadcastOutcome> {
-    return multicast(this.#parts.agent.fabric, to, type, payload, this.isBounded)
-  }
-
+  multicast(to: readonly PeerTarget[], type: string, payload: unknown): Promise<BroadcastOutcome>
   /**
    * Sends a message to the subscribers of a topic. Returns the number of members that it was sent
    * to at once. Even after 0, a subscriber that appears within three seconds may get it.
    */
-  publish(topic: string, payload: unknown, type?: string): Promise<number> {
-    return this.#gossip.publish(topic, payload, type)
-  }
-
+  publish(topic: string, payload: unknown, type?: string): Promise<number>
   /** Subscribes to a topic, until disposed. */
   subscribe(
     topic: string,
     handler: PublicationHandler<never>,
     options?: MeshSubscribeOptions,
-  ): Disposable {
-    return this.#gossip.subscribe(topic, handler, options)
-  }
-
+  ): Disposable
   /**
    * Sends a request to one subscriber of a topic, and to another if that one cannot take it. Throws
    * `FABRIC_NO_SUBSCRIBER` if none can be reached.
@@ -282,70 +86,15 @@ export class AgentMesh implements AsyncDisposable {
     topic: string,
     type: string,
     payload: unknown,
-    options: AnycastOptions = {},
-  ): Promise<Received> {
-    return this.#anycast.call(topic, type, payload, options)
-  }
-
+    options?: AnycastOptions,
+  ): Promise<Received>
   /** The same for a streamed answer, as with `requestStream`. After its first value, no other subscriber is asked. */
   anycastStream(
     topic: string,
     type: string,
     payload: unknown,
-    options: AnycastOptions = {},
-  ): AsyncIterableIterator<Received> {
-    return this.#anycast.stream(topic, type, payload, options)
-  }
-
+    options?: AnycastOptions,
+  ): AsyncIterableIterator<Received>
   /** Handles a type, and joins the pool that `anycast` calls under the topic, until disposed. */
-  serve<Payload = unknown>(topic: string, type: string, handler: Handler<Payload>): Disposable {
-    using serving = new DisposableStack()
-    serving.use(this.#parts.agent.fabric.handle(type, handler))
-    serving.use(this.#gossip.subscribe(topic, () => {}, { serves: type }))
-    return serving.move()
-  }
-
-  /** The topics of this agent for the list of services, each with the type that it serves if that is known. */
-  get served(): readonly ServedTopic[] {
-    return this.#gossip.served
-  }
-
-  /** Announces that this agent leaves. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#membership.leave()
-    await this.#open.disposeAsync()
-  }
-
-  #openBounded(membership: MembershipParts): BoundedView {
-    const view = new BoundedView({
-      ...this.#parts,
-      membership,
-      topicPeers: () => this.#gossip.topicPeers,
-      ended: (id) => this.#gossip.gone(id),
-      searched: () => this.#gossip.wake(),
-    })
-    return this.#open.use(view)
-  }
-
-  #tell(event: MembershipEvent): void {
-    const { kind, member } = event
-    const { agent: id, addresses } = member
-    if (kind === 'joined' || kind === 'updated') {
-      this.#parts.agent.fabric.learn({ agent: id, addresses, heardFrom: id })
-      this.#gossip.met(id)
-    } else if (kind !== 'suspected') {
-      this.#gossip.gone(id)
-      this.#anycast.gone(id, kind === 'failed')
-    }
-    for (const listener of this.#listeners) listener(event)
-  }
-
-  #describe() {
-    const { name, addresses, sequence } = this.#parts.agent.security.record()
-    const callable = addresses.filter(isCallable)
-    const position = ownPosition(this.#parts.configuration)
-    // Routes and mixes need a full list, and a bounded view would publish the offer as a topic.
-    const topics = [...this.#gossip.topics, ...(this.isBounded ? [] : [encodeOffer(this.offer)])]
-    return { name, addresses: callable, recordSequence: sequence, topics, position }
-  }
+  serve<Payload = unknown>(topic: string, type: string, handler: Handler<Payload>): Disposable
 }

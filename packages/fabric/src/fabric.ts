@@ -61,6 +61,7 @@ import { encodePayload } from './messages/posting.ts'
 import type { Shedding } from './messages/shedding.ts'
 import { withReasons } from './messages/stream-refusal.ts'
 import { mayTrace } from './messages/trace-rule.ts'
+import type { Messaging } from './messaging.ts'
 import { Messenger } from './messenger.ts'
 import type {
   PublicationHandler,
@@ -145,6 +146,23 @@ export class Fabric extends FabricPeers implements Agent {
       handle: this.handleDatagrams.bind(this),
       createGroup: this.multicastGroup.bind(this),
       joinGroup: this.joinMulticastGroup.bind(this),
+    }
+  }
+
+  /** The innermost layer of a program's members: functions that need no `this`. @internal */
+  messaging(): Pick<Agent, keyof Messaging | 'stream'> {
+    return {
+      send: this.send.bind(this) as Agent['send'],
+      sendMany: this.sendMany.bind(this),
+      request: this.request.bind(this),
+      requestStream: this.requestStream.bind(this),
+      stream: this.stream.bind(this),
+      broadcast: this.broadcast.bind(this),
+      handle: this.handle.bind(this),
+      handleStream: this.handleStream.bind(this),
+      messages: this.messages.bind(this),
+      mail: this.mail,
+      topics: this.topics,
     }
   }
 

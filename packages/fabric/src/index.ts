@@ -70,7 +70,6 @@ export type {
   ContractMeshSends,
   ContractTopics,
 } from './contracts/contract-calls.ts'
-export { acceptContracts, acceptMeshContracts } from './contracts/contract-members.ts'
 export { datagramCodec } from './datagrams/lazy-datagrams.ts'
 export type {
   DatagramChannel,
@@ -123,6 +122,8 @@ export { reply, TypedReply } from './messages/message.ts'
 export { encodePayload, requireAllowed } from './messages/posting.ts'
 export { type MemoryPressure, Shedding } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
+export type { MeshMessaging, Messaging } from './messaging.ts'
+export { programMembers, programMesh } from './program-members.ts'
 export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'
 export { Coordinator, type CoordinatorEvent } from './tasks/coordinator.ts'
 export { connectCoordinator, type WorkerAgent, workLoop } from './tasks/coordinator-client.ts'

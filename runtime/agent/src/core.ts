@@ -7,6 +7,7 @@ import type { Fabric, TopicMemory } from '@myelin/fabric'
 import type { SecurityLog } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import type { PeerRecord, TrustStore } from '@myelin/identity'
+import type { RunningMesh } from '@myelin/mesh'
 import type { Configuration } from './configuration/config-settings.ts'
 import type { Contacts } from './health/contacts.ts'
 import type { SettingEffects } from './health/setting-effects.ts'
@@ -18,6 +19,8 @@ export const settingEffects: unique symbol = Symbol('settingEffects')
 
 export interface AgentCore {
   readonly fabric: Fabric
+  /** The mesh as features use it, which never reaches the programs of this agent. */
+  readonly runningMesh: RunningMesh | undefined
   readonly configuration: Configuration
   readonly trust: TrustStore
   readonly security: {

@@ -1,7 +1,7 @@
 // The entry to the attached client, which only a program that attaches loads.
 
 import type { BuiltInFeature, PartsOf } from '@myelin/agent'
-import { builtInFeatures, traceMembers } from '@myelin/agent'
+import { builtInFeatures } from '@myelin/agent'
 import { programTracer } from '@myelin/base/tracing'
 import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attach'
 
@@ -30,6 +30,5 @@ export interface CommonAgent extends CommonCore, Omit<Common, 'topics'> {
 export async function attachAgent(options: AttachOptions = {}): Promise<AttachedAgent> {
   const { attach } = await import('@myelin/door/attach')
   const agent = await programTracer.run(undefined, () => attach(options, builtInFeatures))
-  traceMembers(agent)
   return agent as AttachedAgent
 }

@@ -22,7 +22,6 @@ import {
   settingEffectsOf,
   startAgent,
   startOf,
-  traceMembers,
   transportsOf,
   watchRemovals,
   withProtections,
@@ -33,7 +32,7 @@ import { exceptionPrinter } from '@myelin/base/exceptions'
 import { collectionVeto, systemClock, systemRandom } from '@myelin/base/system'
 import type { ConfiguredLogger } from '@myelin/config'
 import { explicitValue, poolOfView } from '@myelin/config'
-import { acceptContracts, type FabricParts, Tunnels } from '@myelin/fabric'
+import { type FabricParts, Tunnels } from '@myelin/fabric'
 import type { AnyFeature, Group, GroupMembers, PartialValueOf } from '@myelin/feature'
 import { migrateHome } from '@myelin/home'
 import type { AgentId } from '@myelin/identity'
@@ -138,7 +137,7 @@ async function compose(
       clock,
       logger,
       agent: () => agent.fabric,
-      findRoute: (to) => agent.mesh?.bounded?.locate(to),
+      findRoute: (to) => agent.runningMesh?.bounded?.locate(to),
       route: avoidingHoles(
         () => agent.fabric,
         (...tunnel) => {
@@ -155,6 +154,10 @@ async function compose(
     takeIntroductions: (id, payload) => introductions.take(id, payload),
     transport: transports(ways),
   }
+  // The door closes after the fabric, so that attached programs can answer during the drain.
+  const hosting = options.control
+    ? opened.use(new (await import('@myelin/daemon/own-control')).OwnControl({ clock, logger }))
+    : undefined
   const state = {
     ...creation,
     ...belongings,
@@ -167,12 +170,9 @@ async function compose(
     create: createAgent,
     hasOwnStore: options.store !== undefined,
     hasOwnEngine: options.policyEngine !== undefined,
+    host: hosting?.host,
     onClosing: (): void => hosting?.closing(),
   }
-  // The door closes after the fabric, so that attached programs can answer during the drain.
-  const hosting = options.control
-    ? opened.use(new (await import('@myelin/daemon/own-control')).OwnControl({ clock, logger }))
-    : undefined
   // From here on the agent closes what was opened.
   const agent: ConfiguredAgent = new ConfiguredAgent(parts, state, opened.move())
   agent.network.libp2p = libp2p
@@ -181,8 +181,6 @@ async function compose(
   try {
     // The features add the members that its class lacks.
     const named = agent as ConfiguredAgent & NodeAgent
-    hosting?.prepare(named)
-    acceptContracts(named, agent.fabric.closeSignal)
     const isRemoved = (id: AgentId) => belongings.access.isRemoved(id)
     agent.use(
       watchRemovals({ box: named.mail.box, trust: belongings.home.trust, isRemoved, logger }),
@@ -199,7 +197,6 @@ async function compose(
     if (isStart) await settingEffects?.warn()
     await startAgent({ creation, belongings, introductions, named, holes })
     await hosting?.open(named)
-    traceMembers(named)
     // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.
     process.nextTick(release)
     return named

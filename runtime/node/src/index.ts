@@ -132,8 +132,7 @@ export {
   type SubmitOptions,
 } from '@myelin/jobs'
 export { createLogger, type LogStream, streamSink } from '@myelin/logs'
-export type { AnycastOptions } from '@myelin/mesh'
-export type { AgentMesh } from '@myelin/mesh/agent-mesh'
+export type { AgentMesh, AnycastOptions } from '@myelin/mesh'
 export type { SessionStream } from '@myelin/session'
 export { jsonType } from '@myelin/wire'
 export type { AttachedAgent, CommonAgent } from './attach-agent.ts'

@@ -3,8 +3,8 @@
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { systemClock as clock } from '@myelin/base/system'
 import {
-  acceptContracts,
-  acceptMeshContracts,
+  programMembers,
+  programMesh,
   type SubscribeOptions,
   type TopicReaderOptions,
 } from '@myelin/fabric'
@@ -46,8 +46,9 @@ export async function attach(
   const handlers = new AttachedHandlers(types, logger, attachment.drain)
   const { ask, askStream, post, publish, ...sending } = sendingOf(attachment, types)
   const receiving = receivingOf(attachment, types, handlers)
-  const { box, ...calls } = callsOf(attachment, types)
-  const mesh = meshOf({ attachment, types, ask, askStream, post, handle: receiving.handle })
+  const { box, broadcast, ...calls } = callsOf(attachment, types)
+  const plainMesh = meshOf({ attachment, types, ask, askStream, post, handle: receiving.handle })
+  const mesh: AttachedCore['mesh'] = programMesh(plainMesh, types)
   let closing: Promise<void> | undefined
   const close: AttachedCore['close'] = async (terms = {}) => {
     checkOptions('close', terms, rules.closeRules)
@@ -55,26 +56,12 @@ export async function attach(
     await closing
   }
   const members = await featureMembers(attachment, types, features)
-  const agent = {
-    ...members,
-    get id() {
-      return attachment.greeting.agent as AgentId
-    },
-    get name() {
-      return attachment.greeting.name
-    },
-    get addresses() {
-      return attachment.greeting.addresses
-    },
-    get mesh() {
-      return attachment.greeting.extensions?.includes('mesh') ? mesh : undefined
-    },
-    types,
+  const messaging = {
     ...({ ...sending, ...receiving } as Pick<
       AttachedCore,
       keyof typeof sending | keyof typeof receiving
     >),
-    ...calls,
+    broadcast,
     mail: {
       box,
       send: (async (to: string, type: string, value: unknown, terms: { receipt?: 'none' } = {}) => {
@@ -102,13 +89,28 @@ export async function attach(
         return readTopic({ attachment, types }, topic, options)
       }) as AttachedCore['topics']['subscribe'],
     },
+  }
+  return {
+    ...members,
+    get id() {
+      return attachment.greeting.agent as AgentId
+    },
+    get name() {
+      return attachment.greeting.name
+    },
+    get addresses() {
+      return attachment.greeting.addresses
+    },
+    get mesh() {
+      return attachment.greeting.extensions?.includes('mesh') ? mesh : undefined
+    },
+    types,
+    ...programMembers(messaging, types, closeSignal),
+    ...calls,
     close,
     closeSignal: attachment.drain.signal,
     [Symbol.asyncDispose]: () => close(),
   } as AttachedCore
-  acceptContracts(agent, closeSignal)
-  acceptMeshContracts(mesh, types)
-  return agent
 }
 
 async function featureMembers(

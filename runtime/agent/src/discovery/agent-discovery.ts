@@ -16,7 +16,7 @@ import {
 import { checkOptions, is } from '@myelin/base/options'
 import { peerFault } from '@myelin/feature'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
-import type { AgentMesh } from '@myelin/mesh/agent-mesh'
+import type { RunningMesh } from '@myelin/mesh'
 import type {
   Discovery,
   DiscoveryEvent,
@@ -34,7 +34,7 @@ import type { NameWait } from './name-search.ts'
 
 export interface PeerDiscoveryParts {
   readonly agent: Pick<AgentCore, 'fabric' | typeof publicRecord> & {
-    readonly mesh: AgentMesh | undefined
+    readonly runningMesh: RunningMesh | undefined
   }
   readonly trust: TrustStore
   readonly meshTrust: MeshTrust | undefined
@@ -137,15 +137,15 @@ export class PeerDiscovery implements AgentDiscovery, AsyncDisposable {
       const { promise, resolve } = Promise.withResolvers<void>()
       using _found = this.#directory.watch(() => resolve())
       using _peers = agent.fabric.watchPeers(({ kind }) => kind === 'connected' && resolve())
-      using _members = agent.mesh?.watch(() => resolve())
+      using _members = agent.runningMesh?.watch(() => resolve())
       await agent.fabric.targets.whenResolved(who, { signal, timeoutMs: Infinity, isDurable: true })
       const found = this.#agentOf(who)
       if (
         found &&
-        (agent.fabric.isConnected(found) || agent.mesh?.member(found)?.state === 'alive')
+        (agent.fabric.isConnected(found) || agent.runningMesh?.member(found)?.state === 'alive')
       )
         return found
-      const { bounded } = agent.mesh ?? {}
+      const { bounded } = agent.runningMesh ?? {}
       if (found && (await bounded?.isLiving(found, signal))) return found
       // A bounded view hears of no newcomer, so it has to ask again.
       const pause = bounded && clock.setTimer(lookAgainMs, resolve)
@@ -232,7 +232,7 @@ export class PeerDiscovery implements AgentDiscovery, AsyncDisposable {
         this.#keep(found)
         // Agents that stay connected are greeted when they are connected.
         if (isNew && way !== 'gossip' && !this.#kept.has(found.agent))
-          agent.mesh?.join([found.agent])
+          agent.runningMesh?.join([found.agent])
       },
       gone: (id) => this.#directory.gone(way, id),
       state: (problem) => {
@@ -260,7 +260,7 @@ export class PeerDiscovery implements AgentDiscovery, AsyncDisposable {
     const { agent: id, addresses, record } = found
     const { agent, logger } = this.#parts
     // With a bounded view, sessions come and go with each lookup.
-    const level = agent.mesh?.isBounded ? 'debug' : 'info'
+    const level = agent.runningMesh?.isBounded ? 'debug' : 'info'
     if (kind !== 'updated')
       logger.log(level, kind === 'joined' ? 'agent-found' : 'agent-left', { agent: id })
     if (kind === 'left') {
@@ -278,7 +278,7 @@ export class PeerDiscovery implements AgentDiscovery, AsyncDisposable {
     const { agent, clock, connectionsMax, logger } = this.#parts
     const { agent: id } = found
     // The topology of the mesh decides with which members an agent keeps a session.
-    if (agent.mesh?.isBounded || agent.mesh?.member(id)?.state === 'alive') {
+    if (agent.runningMesh?.isBounded || agent.runningMesh?.member(id)?.state === 'alive') {
       this.#drop(id)
       return
     }

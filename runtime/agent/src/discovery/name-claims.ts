@@ -7,11 +7,11 @@
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
 import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
-import type { AgentMesh } from '@myelin/mesh/agent-mesh'
+import type { RunningMesh } from '@myelin/mesh'
 import { earlierHoldersMax, lookupValidMs, rememberedNamesMax } from './limits.ts'
 
 export interface NameClaimParts {
-  readonly agent: { readonly fabric: Fabric; readonly mesh: AgentMesh | undefined }
+  readonly agent: { readonly fabric: Fabric; readonly runningMesh: RunningMesh | undefined }
   readonly trust: TrustStore
   /** False if no handshake with the agent can succeed. */
   mayBeTrusted(agent: AgentId): boolean
@@ -57,7 +57,7 @@ export class NameClaims {
 
   /** With a bounded view: whether the members that claim the name have to be looked up again. */
   isLookupDue(name: string, validMs: number): boolean {
-    const names = this.#parts.agent.mesh?.bounded?.names
+    const names = this.#parts.agent.runningMesh?.bounded?.names
     if (names === undefined || name === '') return false
     const { agent: holder } = this.#holders.peek(agentNameText(name)) ?? {}
     if (holder !== undefined && this.#isConnectedAs(holder, name)) return false
@@ -100,7 +100,7 @@ export class NameClaims {
     const given = this.#given(name)
     if (given.length > 0) return given
     const { agent, trust } = this.#parts
-    const { fabric, mesh } = agent
+    const { fabric, runningMesh: mesh } = agent
     const isIt = matcher(name)
     const members = (mesh?.members() ?? []).filter(({ state }) => !hasEnded(state))
     const found = mesh?.bounded?.names.claimants(name) ?? []
@@ -115,7 +115,7 @@ export class NameClaims {
 
   /** A claimant that happens to be known must not get a name that an unknown member claims too. */
   #requireLookup(name: string): void {
-    const names = this.#parts.agent.mesh?.bounded?.names
+    const names = this.#parts.agent.runningMesh?.bounded?.names
     if (names === undefined || this.#given(name).length > 0) return
     if (this.#holders.peek(agentNameText(name)) !== undefined && !names.isCrowded(name)) return
     const isOpen = this.isLookupDue(name, 2 * lookupValidMs)
@@ -145,7 +145,7 @@ export class NameClaims {
   }
 
   #isGone(id: AgentId): boolean {
-    const { fabric, mesh } = this.#parts.agent
+    const { fabric, runningMesh: mesh } = this.#parts.agent
     if (fabric.isConnected(id)) return false
     const hasLeft = mesh?.members().some(({ agent, state }) => agent === id && hasEnded(state))
     return hasLeft === true || this.#parts.isUnreachable(id)

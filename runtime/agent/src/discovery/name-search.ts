@@ -101,7 +101,8 @@ export class NameSearch implements NameResolver {
     while (search.callers > 0) {
       const validMs = this.#toProbe(name, wait) ? limits.lookupPauseMs : limits.lookupValidMs
       if (this.#claims.isLookupDue(name, validMs)) {
-        const lookup = agent.mesh?.bounded && this.#lookUp(name, agent.mesh.bounded.names)
+        const lookup =
+          agent.runningMesh?.bounded && this.#lookUp(name, agent.runningMesh.bounded.names)
         search.lookup ??= lookup
         await lookup
       }

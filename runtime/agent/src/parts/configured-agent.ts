@@ -5,23 +5,23 @@ import type { Metrics } from '@myelin/base'
 import { checkOptions } from '@myelin/base/options'
 import {
   type Agent,
-  type AgentMail,
   type AgentSessions,
   type AgentStats,
-  type AgentTopics,
   type AgentUdp,
   type CloseOptions,
   closeRules,
   Fabric,
   type FabricParts,
   type Handler,
+  programMembers,
+  programMesh,
 } from '@myelin/fabric'
 import type { HealthLine, HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
 import { issueAccessToken } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '@myelin/identity'
-import type { AgentMesh } from '@myelin/mesh'
+import type { RunningMesh } from '@myelin/mesh'
 import { restoreHealth } from '../backup/restore-todo.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord, settingEffects, topicRecords } from '../core.ts'
@@ -36,10 +36,10 @@ import { AgentHealth } from './agent-health.ts'
 import { agentMetrics } from './agent-metrics.ts'
 import { agentNnp } from './agent-nnp.ts'
 import { signEvidence } from './evidence.ts'
-import { type AgentState, featureHost } from './feature-host.ts'
+import { type AgentState, featureHost, type HostingProgram } from './feature-host.ts'
 import { issueJoinToken, type JoinOptions, type JoinTokenOptions, join } from './joining.ts'
 import { followMeshKey } from './mesh-key-change.ts'
-import type { AgentSecurity, ContractMember, OwnMembers, OwnNetwork } from './node-agent.ts'
+import type { AgentSecurity, OwnMembers, OwnNetwork } from './node-agent.ts'
 import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
 import { renewSessions } from './session-renewal.ts'
@@ -52,21 +52,22 @@ type Network = { -readonly [Name in keyof OwnNetwork]: OwnNetwork[Name] } & {
 }
 type Security = AgentSecurity & AgentCore['security']
 
-export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMember> {
+export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly fabric: Fabric
-  readonly send: Agent['send']
-  readonly sendMany: Agent['sendMany']
-  readonly request: Agent['request']
-  readonly requestStream: Agent['requestStream']
+  readonly send: OwnMembers['send']
+  readonly sendMany: OwnMembers['sendMany']
+  readonly request: OwnMembers['request']
+  readonly requestStream: OwnMembers['requestStream']
   readonly stream: Agent['stream']
-  readonly broadcast: Agent['broadcast']
+  readonly broadcast: OwnMembers['broadcast']
   readonly handleStream: Agent['handleStream']
-  readonly messages: Agent['messages']
+  readonly messages: OwnMembers['messages']
   readonly connect: Agent['connect']
   readonly disconnect: Agent['disconnect']
   readonly peers: Agent['peers']
-  readonly mail: AgentMail
-  readonly topics: AgentTopics
+  readonly handle: OwnMembers['handle']
+  readonly mail: OwnMembers['mail']
+  readonly topics: OwnMembers['topics']
   readonly udp: AgentUdp
   readonly sessions: AgentSessions
   readonly network: Network
@@ -76,10 +77,12 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
   readonly resources: AgentResources
   readonly contacts: Contacts
   readonly [topicRecords]: TopicRecords
-  mesh: AgentMesh | undefined
+  mesh: OwnMembers['mesh']
+  runningMesh: RunningMesh | undefined
   /** The addresses on which it could not listen as usual. */
   portHealth: readonly HealthLine[] = []
   readonly #state: AgentState
+  readonly #host: HostingProgram | undefined
   readonly #health: AgentHealth
   readonly homeWatch: HomeWatch
   readonly #opened: AsyncDisposableStack
@@ -139,19 +142,31 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     opened.use(certificates.watchEnrolment(() => renewSessions(fabric, clock)))
     if (certificates.isChecking || certificates.credentials !== undefined)
       opened.use(watchExpiry({ certificates, clock, logger, metrics: this.metrics }))
-    this.send = fabric.send.bind(fabric) as Agent['send']
-    this.sendMany = fabric.sendMany.bind(fabric)
-    this.request = fabric.request.bind(fabric) as Agent['request']
-    this.requestStream = fabric.requestStream.bind(fabric)
-    this.stream = fabric.stream.bind(fabric)
-    this.broadcast = fabric.broadcast.bind(fabric)
-    this.handleStream = fabric.handleStream.bind(fabric)
-    this.messages = fabric.messages.bind(fabric)
+    this.#host = state.host?.(this)
+    const handle: Agent['handle'] = (type: string, handler: Handler<never>) => {
+      warnOfUnknownType(type, fabric.types, clock)
+      return fabric.handle(type, handler)
+    }
+    const plain = { ...fabric.messaging(), handle }
+    const members = programMembers(
+      this.#host?.messaging(plain) ?? plain,
+      fabric.types,
+      fabric.closeSignal,
+    )
+    this.send = members.send
+    this.sendMany = members.sendMany
+    this.request = members.request
+    this.requestStream = members.requestStream
+    this.stream = members.stream
+    this.broadcast = members.broadcast
+    this.handle = members.handle
+    this.handleStream = members.handleStream
+    this.messages = members.messages
+    this.mail = members.mail
+    this.topics = members.topics
     this.connect = fabric.connect.bind(fabric)
     this.disconnect = fabric.disconnect.bind(fabric)
     this.peers = fabric.peers.bind(fabric)
-    this.mail = { ...fabric.mail }
-    this.topics = { ...fabric.topics }
     this.udp = fabric.udp
     this.sessions = fabric.sessions
     this.network = this.#networkMembers(discovery)
@@ -193,13 +208,6 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     return this.#state.publicRecord.current()
   }
 
-  // ── Messages ───────────────────────────────────────────────────────────────────────────────────────────
-
-  readonly handle: Agent['handle'] = (type: string, handler: Handler<never>) => {
-    warnOfUnknownType(type, this.types, this.#state.clock)
-    return this.fabric.handle(type, handler)
-  }
-
   // ── Peers ──────────────────────────────────────────────────────────────────────────────────────────────
 
   invite(options?: JoinTokenOptions): Promise<string> {
@@ -225,6 +233,13 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
     await this.fabric.listen(address)
     await this.#state.publicRecord.settled()
     this.mesh?.announce()
+  }
+
+  /** The agent joins its mesh once it listens. */
+  useMesh(running: RunningMesh): void {
+    this.runningMesh = this.use(running)
+    const plain = running.toMembers()
+    this.mesh = programMesh(this.#host?.mesh(plain) ?? plain, this.types)
   }
 
   /** Closes a resource with the agent, before everything that was opened earlier. */
@@ -297,7 +312,7 @@ export class ConfiguredAgent implements AgentCore, Omit<OwnMembers, ContractMemb
         async () =>
           (this.network.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
         async () =>
-          (this.mesh?.bounded?.health() ?? []).map((line) => ({ ...line, about: 'mesh' })),
+          (this.runningMesh?.bounded?.health() ?? []).map((line) => ({ ...line, about: 'mesh' })),
         () => restoreHealth(state.configuration.home),
         () => this.features.health(),
       ],

@@ -6,7 +6,7 @@ import { anonymousPathCheck, CarriedCredentials, isUnshown } from '@myelin/admis
 import type { Auditing } from '@myelin/audit'
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { httpRules } from '@myelin/config'
-import type { KnownPeer } from '@myelin/fabric'
+import type { KnownPeer, Messaging } from '@myelin/fabric'
 import type { AnyFeature, Isolation, StateCopy } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import type { Home, KeptBinding, PeerMemory } from '@myelin/home'
@@ -61,13 +61,20 @@ export interface AgentState {
   readonly hasOwnStore: boolean
   /** Whether the program has given a `policyEngine`. */
   readonly hasOwnEngine: boolean
+  /** Makes the program that creates the agent one of its local programs. */
+  readonly host: ((agent: AgentCore) => HostingProgram) | undefined
   /** Called when `close` begins, before the features close. */
   onClosing(): void
 }
 
+/** Returns members that also reach the other programs of the agent. */
+export interface HostingProgram {
+  messaging<Members extends Messaging>(inner: Members): Members
+  mesh(inner: AgentMesh): AgentMesh
+}
+
 /** The mesh and the relay are there before any configured feature opens, but not yet for `attach`. */
 interface HostingAgent extends AgentCore {
-  readonly mesh: AgentMesh | undefined
   readonly network: { readonly relay: AgentRelay | undefined }
   readonly features: Pick<AgentFeatures, 'forgetPeer'>
 }
@@ -152,7 +159,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
       await (await import('../requirements/inner-settings.ts')).loadInnerSettings(sources),
     openKeys: (store: Store) => openAgentKeys({ store, passphrase, random, place: undefined }),
     get mesh() {
-      return agent.mesh?.plain
+      return agent.runningMesh
     },
     get relay() {
       return agent.network.relay

@@ -181,6 +181,3 @@ export interface OwnMembers extends AsyncDisposable {
   /** The memory and processor time of the process, and what happens when memory is short (docs/operations/resource-limits.md). */
   readonly resources: AgentResources
 }
-
-/** The members that take a contract once `acceptContracts` has replaced them. */
-export type ContractMember = keyof ContractCalls | 'handle' | 'mail' | 'topics' | 'mesh'

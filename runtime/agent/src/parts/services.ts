@@ -13,7 +13,7 @@ import {
 } from '@myelin/fabric'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { AgentMesh } from '@myelin/mesh'
+import type { RunningMesh } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { isFeatureType } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'
@@ -48,7 +48,7 @@ export interface Services {
 }
 
 interface ServingAgent extends Pick<AgentCore, 'fabric' | 'security' | 'trust'> {
-  readonly mesh: AgentMesh | undefined
+  readonly runningMesh: RunningMesh | undefined
 }
 
 const typeName = 'mesh-services'
@@ -77,7 +77,9 @@ export function tellServices(agent: ServingAgent): void {
     const gate = access.guard.gate(from, session)
     return servedOf(
       ownTypes(agent).filter((type) => access.guard.permits(from, session, type)),
-      (agent.mesh?.served ?? []).filter(({ topic }) => gate.mayBeAsked(resourceOfTopic(topic))),
+      (agent.runningMesh?.served ?? []).filter(({ topic }) =>
+        gate.mayBeAsked(resourceOfTopic(topic)),
+      ),
     )
   })
 }
@@ -88,7 +90,7 @@ export async function listServices(
   options: ServicesOptions,
 ): Promise<Services> {
   checkOptions('network.services', options, servicesRules)
-  const { fabric, trust, mesh } = agent
+  const { fabric, trust, runningMesh: mesh } = agent
   const { type, topic, signal, timeoutMs = answerMs } = options
   if (topic !== undefined) requireTopic(topic)
   const isWanted = (id: AgentId) => options.agents?.includes(id) ?? true
@@ -142,7 +144,7 @@ function ownTypes({ fabric }: ServingAgent): string[] {
 
 /** Connected peers come first, because they are the cheapest to ask. */
 function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[] {
-  const { fabric, trust, mesh } = agent
+  const { fabric, trust, runningMesh: mesh } = agent
   const { access } = agent.security
   const connected = fabric.peers()
   const dark = new Set(connected.filter((one) => one.transport === darkTransportName).map(idOf))
@@ -166,7 +168,7 @@ function candidatesOf(agent: ServingAgent, topic: string | undefined): AgentId[]
 
 /** Keeps of the answer what this agent can call: its own rules count too, and what the mesh knows. */
 async function ask(
-  { fabric, mesh }: ServingAgent,
+  { fabric, runningMesh: mesh }: ServingAgent,
   id: AgentId,
   signal: AbortSignal,
 ): Promise<Served> {

@@ -1,6 +1,5 @@
 // What an agent does once it is composed: it listens, joins its networks and looks for its peers.
 
-import { acceptMeshContracts } from '@myelin/fabric'
 import { tunnelAddress } from '@myelin/transport'
 import { topicRecords } from '../core.ts'
 import type { Introductions } from '../discovery/introductions.ts'
@@ -36,7 +35,7 @@ export async function startAgent(parts: StartParts): Promise<void> {
   const agent = creation.agent()
   const state = { configuration, home, mailKeys, mailStore, clock, random, logger }
   // Loaded before the agent listens, so that no session waits for it.
-  const { AgentMesh } = configuration.mesh.isOn ? await import('@myelin/mesh/agent-mesh') : {}
+  const { RunningMesh } = configuration.mesh.isOn ? await import('@myelin/mesh/running-mesh') : {}
   await publicRecord.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
@@ -70,13 +69,9 @@ export async function startAgent(parts: StartParts): Promise<void> {
     await listenOverLibp2p(agent, agent.network.libp2p, logger)
   for (const address of configuration.nnp.listen) await agent.network.nnp.listen(address)
   for (const peer of configuration.peers) learnAddress(agent.fabric, peer)
-  if (AgentMesh !== undefined) {
+  if (RunningMesh !== undefined) {
     await agent.listen(tunnelAddress(agent.id))
-    const mesh = agent.use(
-      new AgentMesh({ agent, offers, topicMemory: agent[topicRecords], ...state }),
-    )
-    acceptMeshContracts(mesh, agent.types)
-    agent.mesh = mesh
+    agent.useMesh(new RunningMesh({ agent, offers, topicMemory: agent[topicRecords], ...state }))
     tellLinks(named, agent.fabric.audience)
   }
   await agent.features.start()

@@ -163,16 +163,16 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
     return opened.use(new RecipientCheck({ judge, clock, search, changed }))
   }
   const quiet = recipients(async (id) => {
-    if (agent.mesh?.member(id)?.state !== 'alive' || !judge.awaitsSession(id)) return
-    await (await import('@myelin/mesh/agent-mesh')).AgentMesh.introduceAll(agent.mesh.plain)
+    if (agent.runningMesh?.member(id)?.state !== 'alive' || !judge.awaitsSession(id)) return
+    await agent.runningMesh?.introduceAll()
   })
-  const inMesh = recipients(async (id) => await agent.mesh?.introduce(id))
+  const inMesh = recipients(async (id) => await agent.runningMesh?.introduce(id))
   const { refusalOf } = recipients(async (id) => {
     const theirs = records
       .get(id)
       ?.addresses.flatMap((text) => parseRelayAddress(text)?.relay ?? [])
     await askKeepers(id, theirs)
-    await agent.mesh?.introduce(id)
+    await agent.runningMesh?.introduce(id)
   })
   const path = sealedPath({
     name: 'relay',

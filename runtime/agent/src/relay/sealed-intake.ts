@@ -3,8 +3,8 @@ import { judgeOf } from '@myelin/fabric'
 import { isLapse, type Judgement } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
 import { type MailStore, type SealedIntakeFault, takeSealedMail, unwrapMail } from '@myelin/mail'
+import type { RunningMesh } from '@myelin/mesh'
 import { askForCertificate } from '@myelin/mesh'
-import type { AgentMesh } from '@myelin/mesh/agent-mesh'
 import type { Credentials } from '@myelin/session'
 import type { AgentCore, publicRecord } from '../core.ts'
 import type { DeferredParcels } from './deferred-parcels.ts'
@@ -19,7 +19,7 @@ const innocent: ReadonlySet<SealedIntakeFault> = new Set([
 
 export interface RelayHost
   extends Pick<AgentCore, 'security' | 'fabric' | 'metrics' | typeof publicRecord | 'trust'> {
-  readonly mesh: AgentMesh | undefined
+  readonly runningMesh: RunningMesh | undefined
 }
 
 export interface IntakeSetup {
@@ -134,7 +134,7 @@ function hasOwnLapse({ security, fabric }: RelayHost): boolean {
 }
 
 /** A question for one record alone would show who has written through the mixes. */
-function askForAllRecords({ mesh }: RelayHost): void {
+function askForAllRecords({ runningMesh: mesh }: RelayHost): void {
   const alive = mesh?.members().filter(({ state }) => state === 'alive') ?? []
   for (const { agent } of alive) mesh?.record(agent).catch(() => {})
 }
@@ -179,7 +179,7 @@ export async function take(
   if (stranger !== undefined) {
     if (isMixed) askForAllRecords(agent)
     // If we have not met an agent, or not recently, others have its record and certificate.
-    await agent.mesh?.introduce(stranger)
+    await agent.runningMesh?.introduce(stranger)
     if (bringer !== undefined) isUndecided = await askRelay(agent, bringer, stranger)
     else if (search !== undefined) isUndecided = await search(stranger)
     taken = await attempt(true)

@@ -10,10 +10,10 @@ import type { OwnMethods } from './own-methods.ts'
 import { PeerNames } from './peer-names.ts'
 
 export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>, CallParts> = {
-  anycast: async (call, { agent, signal }) => {
+  anycast: async (call, { agent, sender = commandMembers(agent), signal }) => {
     const { topic, type, balance, key, isRepeatable, timeoutMs } = call
     const options = { balance, key, isRepeatable, timeoutMs, signal }
-    const answer = await requireMesh(commandMembers(agent)).anycast(
+    const answer = await requireMesh(sender).anycast(
       topic,
       type,
       payloadOf(agent, call).value,

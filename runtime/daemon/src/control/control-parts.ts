@@ -4,6 +4,7 @@ import type { NodeAgent } from '@myelin/agent'
 import type { Clock } from '@myelin/base'
 import type { CallBasics, CallValues, PeerLookup } from '@myelin/feature'
 import type { FlowPages } from '@myelin/feature/calls'
+import type { SendingMembers } from '../programs/command-programs.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import type { ReloadOutcome } from './control-results.ts'
 import type { NetworkEvents } from './network-events.ts'
@@ -31,6 +32,8 @@ export interface CallParts extends ControlParts {
   readonly signal: AbortSignal
   /** Aborts when the connection ends. The default is `signal`. */
   readonly connection?: AbortSignal
+  /** The members through which the caller sends. The default is those of the commands. */
+  readonly sender?: SendingMembers
   readonly values?: CallValues | undefined
   /** The default is true. */
   readonly isOwner?: boolean

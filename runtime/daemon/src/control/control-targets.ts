@@ -73,14 +73,14 @@ function mayShowPass(agent: NodeAgent, id: AgentId): boolean {
 }
 
 /** Whether a text is the id of this agent, or its name while no peer has that name too. */
-export function isOwnAgent(agent: NodeAgent, written: string): boolean {
-  if (written !== agent.name) return written === agent.id
-  return !targetsOf(agent).names?.candidates(written).length
+export function isOwnAgent({ id, name, targets }: Fabric, written: string): boolean {
+  if (written !== name) return written === id
+  return !targets.names?.candidates(written).length
 }
 
 /** The commands as a program of this agent. Undefined unless `to` means this agent, and it has a door. */
 export function commandProgram(agent: NodeAgent, to: string): LocalProgram | undefined {
-  return isOwnAgent(agent, to) ? commandPrograms.get(agent)?.program : undefined
+  return isOwnAgent(coreOf(agent).fabric, to) ? commandPrograms.get(agent)?.program : undefined
 }
 
 /** Finds an agent as `targetOf` does. It may also be this one. */

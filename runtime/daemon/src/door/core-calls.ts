@@ -12,9 +12,13 @@ import { isFeatureType } from '@myelin/wire'
 import { mailCalls } from '../control/control-mail.ts'
 import type { CallParts } from '../control/control-parts.ts'
 import { anyAgent } from '../control/control-targets.ts'
+import type { SendingMembers } from '../programs/command-programs.ts'
 import { Targets } from './targets.ts'
 
-type Parts = Pick<CallParts, 'agent' | 'clock' | 'signal'> & { readonly rights: DoorRights }
+type Parts = Pick<CallParts, 'agent' | 'clock' | 'signal'> & {
+  readonly rights: DoorRights
+  readonly sender: SendingMembers
+}
 
 export const coreCalls: MethodCalls<DoorMethodTypes, Parts> = {
   health: (_params, { agent }) => agent.health(),
@@ -70,8 +74,8 @@ function broadcast(
   { priority, ...parcel }: { type: string; payload: Uint8Array } & Pick<SendOptions, 'priority'>,
   parts: Parts,
 ): ReturnType<NodeAgent['broadcast']> {
-  const { agent, signal } = parts
-  return agent.broadcast(parcel.type, checksOf(parts).decode(parcel), { priority, signal })
+  const { sender, signal } = parts
+  return sender.broadcast(parcel.type, checksOf(parts).decode(parcel), { priority, signal })
 }
 
 async function disconnect(params: { agent: string }, { agent }: Parts): Promise<object> {

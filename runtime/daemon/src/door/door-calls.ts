@@ -23,12 +23,15 @@ import type { ControlStatus } from '../control/control-results.ts'
 import { knownName } from '../control/known-name.ts'
 import { callControlMethod } from '../control/method-table.ts'
 import { PeerNames } from '../control/peer-names.ts'
+import type { SendingMembers } from '../programs/command-programs.ts'
 import { coreCalls } from './core-calls.ts'
 import { type DoorOffer, doorOffers, findOffer } from './door-offers.ts'
 import { servicesParams, shownServices } from './door-services.ts'
 
 interface Program {
   readonly agent: NodeAgent
+  /** The members through which it sends. */
+  readonly sender: SendingMembers
   readonly rights: DoorRights
 }
 
@@ -74,13 +77,13 @@ export function methodFor(
 function permit(
   offer: DoorOffer,
   asked: AskedCall,
-  { agent, rights, connection }: Program & { readonly connection: AbortSignal },
+  { agent, sender, rights, connection }: Program & { readonly connection: AbortSignal },
 ): PermittedMethod {
   const { caller, source } = offer
   const method = offer.method as ControlMethod
   const check = () => requireCaller(asked.type, caller, rights)
   check()
-  if (source === 'door') return { ...coreMethod(asked, { agent, rights }), check }
+  if (source === 'door') return { ...coreMethod(asked, { agent, sender, rights }), check }
   const isOwn = source === 'own'
   const isPacked = (asked.flags & packedFlag) !== 0
   if (isOwn && asked.payload.length > doorCallBytesMax)
@@ -107,7 +110,7 @@ function permit(
     const answer = rights.isOwner || !hasAddresses.has(method) ? text : redactAddresses(text)
     return isPacked ? encode(JSON.parse(answer)) : utf8Encode(answer)
   }
-  const parts = { agent, clock, connection, values, nameOf }
+  const parts = { agent, sender, clock, connection, values, nameOf }
   return {
     check,
     run: (signal) =>
@@ -124,14 +127,15 @@ function permit(
 
 function coreMethod(
   { type, flags, payload }: AskedCall,
-  { agent, rights }: Program,
+  { agent, sender, rights }: Program,
 ): Omit<PermittedMethod, 'check'> {
   const name = type as keyof typeof doorMethods
   const { params, encode } = read(flags & packedFlag ? packedCall : jsonCall, payload)
   const fault = checkParams(name, doorMethods[name].params, params)
   if (fault !== undefined) throw fault
   return {
-    run: async (signal) => await coreCalls[name](params as never, { agent, rights, clock, signal }),
+    run: async (signal) =>
+      await coreCalls[name](params as never, { agent, sender, rights, clock, signal }),
     // Reasons and advice can quote the addresses of peers, with their keys.
     encode: (result) =>
       encode(

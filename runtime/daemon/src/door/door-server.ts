@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { NodeAgent } from '@myelin/agent'
-import { coreOf, overlay, runnerOf } from '@myelin/agent'
+import { coreOf, runnerOf } from '@myelin/agent'
 import { packetPayloadBytesMax, silentLogger } from '@myelin/base'
 import { AccessChecks, DoorProgram, DoorRights, doorProgramsMax, NarrowedAgent } from '@myelin/door'
 import { directReadOf, doorAddress } from '@myelin/door/socket'
@@ -22,11 +22,8 @@ interface Admitted {
   readonly isShared: boolean
 }
 
-/** The calls that send messages, and so have to know their program. */
-const sendingCalls: ReadonlySet<string> = new Set(['broadcast', 'anycast'])
-
 export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptions = {}): Door {
-  const local = programsOf(agent)
+  const local = programsOf(coreOf(agent))
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
   let vacated = Promise.withResolvers<void>()
@@ -43,7 +40,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
         rights.allowsPeer(agent.id) && checks.allowsPublication(topic, type),
       unhandled: (type) => unhandled(agent, type),
     })
-    const members = membersOf(agent, program)
+    const members = membersOf(coreOf(agent), program)
     const own = new NarrowedAgent({
       agent: members,
       shared: {
@@ -53,9 +50,8 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       targets,
       runner: runnerOf(agent),
       method: (asked, connection) =>
-        methodFor({ agent: callerOf(asked.type), rights }, asked, connection),
+        methodFor({ agent, sender: members, rights }, asked, connection),
     })
-    const callerOf = (call: string) => (sendingCalls.has(call) ? overlay(agent, members) : agent)
     return { own, program, isShared: !rights.isOwner }
   }
   const admit = (

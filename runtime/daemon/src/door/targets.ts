@@ -1,7 +1,6 @@
 // Finds the peers that a program names. It names the same ones again and again, mostly by their ids.
 
-import type { NodeAgent } from '@myelin/agent'
-import { runnerOf } from '@myelin/agent'
+import { coreOf, type NodeAgent, runnerOf } from '@myelin/agent'
 import { doorTargetsMax } from '@myelin/door'
 import { type AgentId, readAgentId } from '@myelin/identity'
 import {
@@ -24,7 +23,7 @@ export class Targets {
   find(written: string): AgentId {
     const known = this.#known.get(written)
     if (known !== undefined) return known
-    if (isOwnAgent(this.#agent, written)) return this.#agent.id
+    if (isOwnAgent(coreOf(this.#agent).fabric, written)) return this.#agent.id
     const target = targetOf(this.#agent, written)
     // The agent itself refuses an id that is no longer trusted. A name can come to mean another agent.
     if (target === written) {
@@ -44,7 +43,7 @@ export class Targets {
     try {
       const known = this.#known.get(written)
       if (known !== undefined) return known
-      if (isOwnAgent(this.#agent, written)) return this.#agent.id
+      if (isOwnAgent(coreOf(this.#agent).fabric, written)) return this.#agent.id
       if (written.includes('/')) return parsePeer(written).id
       const isKey = runnerOf(this.#agent).isKeyName(written)
       return isKey ? this.find(written) : anyAgent(this.#agent, written)

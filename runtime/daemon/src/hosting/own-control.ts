@@ -1,14 +1,18 @@
 // Lets the `myelin` commands and attached programs reach the agent of a program as they reach a daemon.
 
-import type { ConfiguredAgent, NodeAgent } from '@myelin/agent'
+import type { AgentCore, ConfiguredAgent, HostingProgram, NodeAgent } from '@myelin/agent'
 import type { Clock, Logger } from '@myelin/base'
+import { isPlaceholder } from '@myelin/door'
 import { doorPath } from '@myelin/door/socket'
 import type { LocalProgram } from '@myelin/fabric/local'
 import { NodeError } from '@myelin/feature'
+import type { MessageTypes } from '@myelin/wire'
 import { serveControl } from '../control/control-server.ts'
 import { isOwnAgent } from '../control/control-targets.ts'
 import { type Door, openDoor } from '../door/serve-door.ts'
-import { addHostingProgram } from './hosting-program.ts'
+import { programsOf } from '../programs/agent-programs.ts'
+import { withPrograms } from '../programs/program-members.ts'
+import { meshWithPrograms } from '../programs/program-mesh.ts'
 
 export class OwnControl implements AsyncDisposable {
   readonly #parts: { readonly clock: Clock; readonly logger: Logger }
@@ -19,10 +23,16 @@ export class OwnControl implements AsyncDisposable {
     this.#parts = parts
   }
 
-  /** Call this before the program or a feature gets the agent. */
-  prepare(configured: ConfiguredAgent): void {
-    const agent = configured as unknown as NodeAgent
-    this.#program = addHostingProgram(agent, (to) => isOwnAgent(agent, to))
+  /** Makes the program that creates the agent one of the agent's programs. Features use the fabric. */
+  readonly host = (core: AgentCore): HostingProgram => {
+    const isOwn = (to: string) => isOwnAgent(core.fabric, to)
+    const program = programsOf(core).programs.add({ isHost: true, isOwn })
+    this.#program = program
+    replacePlaceholders(core.fabric.types)
+    return {
+      messaging: (inner) => withPrograms(inner, program),
+      mesh: (inner) => meshWithPrograms(inner, program),
+    }
   }
 
   /** Call this when the agent begins to close, before its features do. */
@@ -47,5 +57,14 @@ export class OwnControl implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#program?.close()
     await this.#door?.[Symbol.asyncDispose]()
+  }
+}
+
+/** An attached program may name a type before the hosting program has registered its codec. */
+function replacePlaceholders(types: MessageTypes): void {
+  const register = types.register.bind(types)
+  types.register = (type) => {
+    if (isPlaceholder({ types }, type?.name)) types.unregister(type.name)
+    register(type)
   }
 }

@@ -1,7 +1,6 @@
 // What all doors of an agent, its hosting program and its commands share.
 
-import type { NodeAgent } from '@myelin/agent'
-import { coreOf } from '@myelin/agent'
+import type { AgentCore } from '@myelin/agent'
 import { SharedTypes } from '@myelin/door'
 import { LocalPrograms } from '@myelin/fabric/local'
 import { commandPrograms } from './command-programs.ts'
@@ -16,12 +15,12 @@ export interface AgentPrograms {
 
 const byAgent = new WeakMap<object, AgentPrograms>()
 
-export function programsOf(agent: NodeAgent): AgentPrograms {
+export function programsOf(agent: AgentCore): AgentPrograms {
   const known = byAgent.get(agent)
   if (known !== undefined) return known
-  const { fabric } = coreOf(agent)
+  const { fabric } = agent
   // The span of a handler is recorded by the program that runs it.
-  const shared = new SharedTypes({ handle: fabric.handle.bind(fabric), mail: agent.mail })
+  const shared = new SharedTypes({ handle: fabric.handle.bind(fabric), mail: fabric.mail })
   const programs = new LocalPrograms(fabric, shared)
   const made = { programs, shared, sockets: new Set<string>() }
   byAgent.set(agent, made)

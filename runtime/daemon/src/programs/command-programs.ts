@@ -6,17 +6,20 @@ import type { DoorAgent } from '@myelin/door'
 import type { LocalProgram } from '@myelin/fabric/local'
 import type { MessagingMembers } from './program-members.ts'
 
-type Members = MessagingMembers & Pick<DoorAgent, 'mesh'>
+export type SendingMembers = MessagingMembers & Pick<DoorAgent, 'mesh'>
 
 export interface CommandPrograms {
   /** The program behind `sender`. */
   readonly program: LocalProgram
-  readonly sender: Members
-  readonly listener: Members
+  readonly sender: SendingMembers
+  readonly listener: SendingMembers
 }
 
-export const commandPrograms = new WeakMap<NodeAgent, CommandPrograms>()
+export const commandPrograms = new WeakMap<object, CommandPrograms>()
 
-export function commandMembers(agent: NodeAgent, role: 'sender' | 'listener' = 'sender'): Members {
+export function commandMembers(
+  agent: NodeAgent,
+  role: 'sender' | 'listener' = 'sender',
+): SendingMembers {
   return commandPrograms.get(agent)?.[role] ?? agent
 }

@@ -1,13 +1,14 @@
 // The members of an agent through which one of its programs reaches peers and the other programs.
 
-import type { NodeAgent } from '@myelin/agent'
+import type { AgentCore } from '@myelin/agent'
 import type { DoorAgent } from '@myelin/door'
+import type { Agent, Messaging } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
-import type { AgentMesh } from '@myelin/mesh/agent-mesh'
-import { programMesh } from './program-mesh.ts'
+import type { AgentMesh } from '@myelin/mesh'
+import { meshWithPrograms } from './program-mesh.ts'
 
 export type MessagingMembers = Pick<
-  NodeAgent,
+  Agent,
   | 'send'
   | 'sendMany'
   | 'request'
@@ -19,31 +20,40 @@ export type MessagingMembers = Pick<
   | 'topics'
 >
 
-export function messagingOf({ mail, topics }: NodeAgent, program: LocalProgram): MessagingMembers {
+export function withPrograms<Members extends Messaging>(
+  inner: Members,
+  program: LocalProgram,
+): Members {
   const { send, sendMany, request, requestStream, stream, handleStream, broadcast } = program
-  const members = { send, sendMany, request, requestStream, stream, handleStream, broadcast }
   return {
-    ...members,
-    mail: { ...mail, send: program.sendMail, inbox: program.inbox },
-    topics: { ...topics, publish: program.publish, subscribe: program.subscribe },
-  } as MessagingMembers
+    ...inner,
+    send,
+    sendMany,
+    request,
+    requestStream,
+    stream,
+    handleStream,
+    broadcast,
+    mail: { ...inner.mail, send: program.sendMail, inbox: program.inbox },
+    topics: { ...inner.topics, publish: program.publish, subscribe: program.subscribe },
+  } as Members
 }
 
 /** The agent for a program at its door. */
-export function membersOf(agent: NodeAgent, program: LocalProgram): DoorAgent & MessagingMembers {
-  const { id, name, types, handle } = agent
+export function membersOf(core: AgentCore, program: LocalProgram): DoorAgent & MessagingMembers {
+  const { fabric } = core
+  const { id, name, types } = fabric
   let mesh: AgentMesh | undefined
   return {
-    ...messagingOf(agent, program),
+    ...withPrograms(fabric.messaging(), program),
     id,
     name,
     types,
-    handle,
     get addresses() {
-      return agent.addresses
+      return fabric.addresses
     },
     get mesh() {
-      mesh ??= agent.mesh && programMesh(agent.mesh.plain, program)
+      mesh ??= core.runningMesh && meshWithPrograms(core.runningMesh.toMembers(), program)
       return mesh
     },
   }

@@ -1,20 +1,13 @@
 // The mesh as one program of an agent has it: the other programs count as one further member.
 
-import { overlay } from '@myelin/agent'
-import { acceptMeshContracts, type Handler, type PublicationHandler } from '@myelin/fabric'
+import type { Handler, PublicationHandler } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
+import type { AgentMesh } from '@myelin/mesh'
 import { type LocalPool, localPool } from '@myelin/mesh'
-import type { AgentMesh } from '@myelin/mesh/agent-mesh'
-import type { MessageTypes } from '@myelin/wire'
 
 type Members = 'publish' | 'broadcast' | 'subscribe' | 'serve' | 'anycast' | 'anycastStream'
 
-/** With `types`, its members take contracts. */
-export function programMesh(
-  mesh: AgentMesh,
-  program: LocalProgram,
-  types?: MessageTypes,
-): AgentMesh {
+export function meshWithPrograms(mesh: AgentMesh, program: LocalProgram): AgentMesh {
   const pool: LocalPool = {
     request: program.request,
     requestStream: program.requestStream,
@@ -55,6 +48,5 @@ export function programMesh(
     anycastStream: (topic, type, payload, options) =>
       mesh.anycastStream(topic, type, payload, withPool(options)),
   }
-  if (types !== undefined) acceptMeshContracts(members, types)
-  return overlay(mesh, members)
+  return { ...mesh, ...members }
 }

@@ -4,7 +4,7 @@
 
 import type { TraceSpan } from '@myelin/base'
 import { programTracer as tracer } from '@myelin/base/tracing'
-import { isStreamOfValues } from '@myelin/fabric'
+import { isStreamOfValues } from '../messages/streamed-answer.ts'
 
 /** The call that a span stands for. `stream` is a request whose answer is streamed. */
 export type Operation = 'send' | 'publish' | 'request' | 'stream'
@@ -25,12 +25,12 @@ const outsideTraces: TraceSpan = {
 }
 
 /** Calls `call` with options that have the context of a new span, if the caller is in a trace. */
-export function callInSpan(
+export function callInSpan<Result>(
   operation: Operation,
   destination: string,
-  options: unknown,
-  call: (options: unknown) => unknown,
-): unknown {
+  options: object | undefined,
+  call: (options: object | undefined) => Result,
+): Result {
   // The call itself refuses options of another shape.
   const isShaped = options === undefined || Object.getPrototypeOf(options ?? 0) === Object.prototype
   const { trace: parent } = Object(options) as Pick<TracedMessage, 'trace'>
@@ -43,7 +43,7 @@ export function callInSpan(
   })
   // Sessions and timers that the call starts outlive it.
   const work = () => outsideTraces.run(() => call({ ...Object(options), trace: span.trace }))
-  return endAfter(span, work, () => operation === 'stream')
+  return endAfter(span, work, () => operation === 'stream') as Result
 }
 
 /** Runs a handler inside a span that continues the trace of its message. */
