@@ -28,7 +28,7 @@ function namesIn(part: string): string[] {
 function declared(file: string): Map<string, string> {
   const paths = globSync(
     [
-      `runtime/node/src/**/${file}`,
+      `runtime/agent/src/**/${file}`,
       '{packages,features,integrations,runtime}/*/src/feature/index.ts',
     ],
     {

@@ -20,11 +20,11 @@ const layers = {
   camouflage: ['@myelin/htx/tls', 'chromiumTemplates'],
   HTX: ['@myelin/htx', 'HtxSession'],
   Noise: ['@myelin/crypto', 'HandshakeState'],
-  receipts: ['@myelin/fabric', 'verifyReceipt'],
+  receipts: ['@myelin/mail', 'verifyReceipt'],
   fabric: ['@myelin/fabric', 'Fabric'],
   vault: ['@myelin/vault', 'Vault'],
   'federated learning': ['@myelin/learning', 'FederatedSession'],
-  navigator: ['@myelin/fabric', 'scoreOf'],
+  navigator: ['@myelin/mail', 'scoreOf'],
   BitChat: ['@myelin/dtn', 'BitChatMesh'],
 } as const
 
