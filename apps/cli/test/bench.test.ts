@@ -213,6 +213,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'consensus',
     'dark',
     'doors',
+    'everyday',
     'fabric',
     'gpu',
     'htx',
