@@ -11,7 +11,7 @@ import type { BatchTree } from './receipts/batch-tree.ts'
 import { deleteUnneeded, findGaps } from './replica/clean.ts'
 import { type CleanPlan, type Copy, planCleaning } from './replica/clean-plan.ts'
 import type { Checkpoint, LogGaps } from './replica/gap-list.ts'
-import { isOwning } from './rights/permits.ts'
+import { isOwning } from './rights/rules.ts'
 import { isAheadOf, stampAt } from './stamp.ts'
 
 export interface VaultCleaned {

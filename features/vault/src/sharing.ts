@@ -11,16 +11,8 @@ import { countDropped } from './replica/conflicts.ts'
 import { recoverableCuts } from './replica/recovery.ts'
 import { sparingGrants } from './replica/sparing.ts'
 import type { Writer } from './replica/writer.ts'
-import {
-  encodePermits,
-  gives,
-  isOwning,
-  type Permit,
-  requireAgentId,
-  requireGrant,
-  signedPermit,
-  type VaultRule,
-} from './rights/permits.ts'
+import { encodePermits, gives, type Permit, signedPermit } from './rights/permits.ts'
+import { isOwning, requireAgentId, requireGrant, type VaultRule } from './rights/rules.ts'
 
 export interface SharingParts extends Copy {
   readonly keys: DataKeys

@@ -153,11 +153,14 @@ function addEnvironment(
 ): void {
   const { leaves } = draft
   const reserved = [...environmentReserved, ...draft.variables]
+  const names = Object.keys(environment).filter(
+    (name) => name.startsWith(environmentPrefix) && !reserved.includes(name),
+  )
+  if (names.length === 0) return
   const pathOfVariable = new Map([...leaves.keys()].map((path) => [environmentName(path), path]))
-  for (const name of Object.keys(environment).sort()) {
+  for (const name of names.sort()) {
     const written = environment[name]
-    const isOurs = name.startsWith(environmentPrefix) && !reserved.includes(name)
-    if (!isOurs || written === undefined || written === '') continue
+    if (written === undefined || written === '') continue
     const origin: Origin = { kind: 'environment', name }
     const path = pathOfVariable.get(name)
     const setting = path === undefined ? undefined : leaves.get(path)

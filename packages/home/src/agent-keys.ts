@@ -2,7 +2,6 @@
 // key. In that case the home holds only the static key for handshakes, encrypted with a secret that
 // only the provider has.
 
-import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { base64urlEncode, type Random, type Store, shellWord, utf8Encode } from '@myelin/base'
@@ -25,18 +24,13 @@ import {
 } from '@myelin/identity'
 import type { KeyPlace } from '@myelin/keystore'
 import type { HttpRules } from '@myelin/transport/http'
+import { keyFileName, keyFileNames, staticKeyFileName } from './home-place.ts'
 
-/** Holds both keys, or none if a provider has the identity key. */
-export const keyFileName = 'agent.key'
-/** Holds the static key of an agent whose identity key is in a provider. */
-export const staticKeyFileName = 'static.key'
 /** If a file with this name exists, the next start creates a new static key. Its content does not matter. */
 export const replacementFileName = 'replace-static-key'
 const tpmSecretBytes = 32
 /** For a secret that a provider seals in a home beside the static key. It has a salt of its own. */
 const homeSalt = utf8Encode('home')
-const keyFileNames = [keyFileName, staticKeyFileName] as const
-
 /** The settings `keys`. */
 export interface AgentKeyPlace extends KeyPlace {
   /** The name of the identity key in its provider. */
@@ -198,11 +192,6 @@ async function replaceStaticKey(
   await MailKeys.follow({ from, to }, { store, random }, save)
   await store.delete(replacementFileName)
   from.staticKey[Symbol.dispose]()
-}
-
-/** True if a folder is the home of an agent, because it holds an agent's key. */
-export function isAgentHome(folder: string): boolean {
-  return keyFileNames.some((name) => existsSync(join(folder, name)))
 }
 
 /** A key that others can read is no longer a secret, so it is refused, as ssh does. */

@@ -1,10 +1,22 @@
-// Where a home can lie.
+// Which folder is a home, and where one can lie.
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { NodeError } from '@myelin/feature'
-import { isAgentHome } from './agent-keys.ts'
 import { homePathBytesMax, newHomePathBytesMax } from './limits.ts'
+
+/** Holds both keys, or none if a provider has the identity key. */
+export const keyFileName = 'agent.key'
+
+/** Holds the static key of an agent whose identity key is in a provider. */
+export const staticKeyFileName = 'static.key'
+
+export const keyFileNames = [keyFileName, staticKeyFileName] as const
+
+/** True if a folder is the home of an agent, because it holds an agent's key. */
+export function isAgentHome(folder: string): boolean {
+  return keyFileNames.some((name) => existsSync(join(folder, name)))
+}
 
 /** Throws `NODE_HOME` if SQLite could not open the files of a home in this folder. */
 export function refuseDeepHome(folder: string): void {

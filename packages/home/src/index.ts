@@ -1,17 +1,11 @@
 /** The home of an agent: its keys, its database and what it remembers of peers. */
 
-export {
-  isAgentHome,
-  keyFileName,
-  keyFilesOf,
-  openAgentKeys,
-  staticKeyFileName,
-} from './agent-keys.ts'
+export { keyFilesOf, openAgentKeys } from './agent-keys.ts'
 export { failedJoin, noteJoin } from './failed-join.ts'
 export { type Home, homeStore, openHome } from './home.ts'
 export { claimHome } from './home-claim.ts'
 export { homeDatabaseName, storedEntries } from './home-database.ts'
-export { refuseDeepHome } from './home-place.ts'
+export { isAgentHome, keyFileName, refuseDeepHome, staticKeyFileName } from './home-place.ts'
 export {
   homeVersion,
   homeVersionName,
@@ -26,13 +20,7 @@ export {
   knownCertificatesFolder,
   storedChain,
 } from './known-certificates.ts'
-export {
-  meshKeyPath,
-  openMeshKey,
-  parseMeshKey,
-  readMeshKey,
-  saveMeshKey,
-} from './mesh-key-file.ts'
+export { openMeshKey, parseMeshKey, readMeshKey, saveMeshKey } from './mesh-key-file.ts'
 export { PeerMemory } from './peer-memory.ts'
 export {
   type KeptBinding,
@@ -48,4 +36,4 @@ export {
   readFingerprint,
   withReplacedKeys,
 } from './post-quantum-pins.ts'
-export { userFolder } from './user-folder.ts'
+export { meshKeyPath, userFolder } from './user-folder.ts'

@@ -3,17 +3,12 @@
 // configuration.
 
 import { readFile, stat } from 'node:fs/promises'
-import { join } from 'node:path'
 import { describeError, type Random, shellWord, utf8Encode } from '@myelin/base'
 import { writeFileAtomic, writeFileOnce } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { MeshKey } from '@myelin/identity'
 import { foreignWriterOf } from '@myelin/transport'
-import { userFolder } from './user-folder.ts'
-
-export function meshKeyPath(keyFile: string | undefined): string {
-  return keyFile ?? join(userFolder(), 'mesh.key')
-}
+import { meshKeyPath } from './user-folder.ts'
 
 /** Creates the user's own key if there is none. A file that was named must exist. Throws `NODE_MESH`. */
 export async function openMeshKey(keyFile: string | undefined, random: Random): Promise<MeshKey> {

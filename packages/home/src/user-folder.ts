@@ -16,3 +16,7 @@ export function userFolder(
   const folder = named === '' ? folders[platform] : named
   return join(folder ?? join(homedir(), '.local', 'share'), 'myelin')
 }
+
+export function meshKeyPath(keyFile: string | undefined): string {
+  return keyFile ?? join(userFolder(), 'mesh.key')
+}

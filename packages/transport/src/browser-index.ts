@@ -2,17 +2,16 @@
 // browsers have.
 
 export {
-  addressFaults,
   parseAddress,
   splitPeer,
   tunnelAddress,
   tunnelTarget,
   udpAddress,
   udpEndpoint,
-  unnamedAddress,
   websocketEndpoint,
 } from './address.ts'
 export type { UdpEndpoint } from './address-place.ts'
+export { addressFaults, unnamedAddress } from './address-text.ts'
 export { dialWithDeadline } from './dial-deadline.ts'
 export { TransportError, type TransportErrorCode } from './errors.ts'
 export { MemoryNetwork, memory, memoryDatagram } from './memory/memory.ts'

@@ -3,13 +3,10 @@
  * and their implementations.
  */
 export {
-  addressFaults,
-  ipcAddress,
   ipcPath,
   libp2pTarget,
   memoryName,
   parseAddress,
-  pipePath,
   quicEndpoint,
   shmAddress,
   shmPath,
@@ -21,15 +18,16 @@ export {
   tunnelTarget,
   udpAddress,
   udpEndpoint,
-  unnamedAddress,
   websocketEndpoint,
 } from './address.ts'
 export type { TcpEndpoint, UdpEndpoint } from './address-place.ts'
+export { addressFaults, ipcAddress, pipePath, unnamedAddress } from './address-text.ts'
 export { dialWithDeadline } from './dial-deadline.ts'
 export { abortedError, TransportError, type TransportErrorCode } from './errors.ts'
 export { foreignWriterOf } from './file-owner.ts'
 export { ipc } from './ipc/ipc.ts'
 export { stdioStream } from './ipc/stdio-stream.ts'
+export { dialSocket } from './ipc/unix-client.ts'
 export { MemoryNetwork, memory, memoryDatagram } from './memory/memory.ts'
 export { MemoryStream } from './memory/memory-stream.ts'
 export type {
@@ -57,10 +55,10 @@ export {
   type TlsIdentity,
   type TlsOptions,
   tlsGroups,
-  tlsSuites,
 } from './tls/tls-options.ts'
 export type { TlsPeer, TlsVerifier } from './tls/tls-peer.ts'
 export { pinOf } from './tls/tls-pins.ts'
+export { tlsSuites } from './tls/tls-suites.ts'
 export { transports } from './transports.ts'
 export type { UdpTransport } from './udp/udp.ts'
 export { udp } from './udp/udp.ts'

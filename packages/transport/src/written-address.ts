@@ -3,7 +3,8 @@
 // end. If the meaning is clear, it returns the multiaddr. Otherwise there may be a proposal for the
 // user, which is never used automatically. Pure.
 
-import { type AddressFault, addressFaults, ipcAddress, parseAddress } from './address.ts'
+import { parseAddress } from './address.ts'
+import { type AddressFault, addressFaults, ipcAddress } from './address-text.ts'
 import { TransportError } from './errors.ts'
 import { addressCharsMax } from './limits.ts'
 import { pathSuffix } from './url-path.ts'

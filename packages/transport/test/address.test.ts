@@ -2,14 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TransportError } from '@myelin/transport'
 import {
-  addressError,
-  addressFaults,
-  ipcAddress,
   ipcPath,
   libp2pTarget,
   memoryName,
   parseAddress,
-  pipePath,
   quicEndpoint,
   shmAddress,
   shmPath,
@@ -21,6 +17,7 @@ import {
   udpEndpoint,
   websocketEndpoint,
 } from '../src/address.ts'
+import { addressError, addressFaults, ipcAddress, pipePath } from '../src/address-text.ts'
 
 const peer = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 

@@ -15,7 +15,8 @@ import { gapsBytesMax, grantsMax, olderListsMax } from '../limits.ts'
 import type { LogEnd, VaultSigner, VaultStore } from '../ports.ts'
 import { carriedPermits } from '../rights/grants.ts'
 import { Permissions } from '../rights/permissions.ts'
-import { isOwning, type SignedPermit } from '../rights/permits.ts'
+import type { SignedPermit } from '../rights/permits.ts'
+import { isOwning } from '../rights/rules.ts'
 import {
   type Checkpoint,
   encodeGapList,

@@ -3,7 +3,8 @@
 
 import type { AgentId } from '@myelin/identity'
 import { wallMsOf } from '../stamp.ts'
-import type { Permit, VaultRight, VaultRule } from './permits.ts'
+import type { Permit } from './permits.ts'
+import type { VaultRight, VaultRule } from './rules.ts'
 
 /** One thing that the founder of a vault has permitted an agent, and what has become of it. */
 export interface ConsentRecord {

@@ -6,7 +6,8 @@ import { verifyEd25519 } from '@myelin/crypto'
 import { type AgentId, agentIdOf } from '@myelin/identity'
 import { type Batch, signedBytes } from '../batches/batch.ts'
 import { isPermits } from '../batches/content.ts'
-import { decodePermits, isOwning, type SignedPermit, signedPermit } from './permits.ts'
+import { decodePermits, type SignedPermit, signedPermit } from './permits.ts'
+import { isOwning } from './rules.ts'
 
 /** The permits of these batches whose signers have been owners. The oldest batch is the first. */
 export function carriedPermits(

@@ -7,7 +7,8 @@
 
 import { hexEncode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import { isOwning, type SignedPermit } from './permits.ts'
+import type { SignedPermit } from './permits.ts'
+import { isOwning } from './rules.ts'
 
 type Earlier = (one: SignedPermit, other: SignedPermit) => boolean
 

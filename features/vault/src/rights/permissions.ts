@@ -10,15 +10,8 @@ import type { AgentId } from '@myelin/identity'
 import type { BatchHead } from '../batches/batch.ts'
 import { wallMsOf } from '../stamp.ts'
 import { validPermits } from './owners.ts'
-import {
-  type Cut,
-  gives,
-  isOwning,
-  type Permit,
-  type SignedPermit,
-  type VaultRight,
-  type VaultRule,
-} from './permits.ts'
+import { type Cut, gives, type Permit, type SignedPermit } from './permits.ts'
+import { isOwning, type VaultRight, type VaultRule } from './rules.ts'
 
 /** Which keys a batch may change. */
 export type Verdict =

@@ -3,14 +3,14 @@
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { sleep } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
-import { scriptProgram } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
-import { ipc } from '@myelin/transport'
-import { doorAddress, doorPath } from '../protocol/door-address.ts'
+import { dialSocket } from '@myelin/transport'
+import { socketPath } from '@myelin/transport/socket-path'
+import { doorPath } from '../protocol/door-address.ts'
 import type { AttachOptions } from './attached-agent.ts'
 import { DoorLink } from './door-link.ts'
 
@@ -56,7 +56,7 @@ export async function greetAt(
 ): Promise<Greeted | undefined> {
   let link: DoorLink | undefined
   try {
-    link = new DoorLink(await ipc().dial(doorAddress(path)))
+    link = new DoorLink(await dialSocket(socketPath(dirname(path), basename(path))))
     const greeting: Greeted['greeting'] = JSON.parse(
       `${(await link.greet(signal, { program })).payload}`,
     )
@@ -82,7 +82,7 @@ async function askCommand(
   { home, signal }: AttachOptions,
   waitMs: number,
 ): Promise<Greeted | string> {
-  const [program = '', ...words] = command()
+  const [program = '', ...words] = await command()
   words.push('door', '--find', '--json')
   if (home !== undefined) words.push(`--home=${home}`)
   if (waitMs > 0) words.push(`--wait-ms=${waitMs}`)
@@ -108,11 +108,12 @@ async function askCommand(
 }
 
 /** In the package, the command lies beside this file. In a program's own bundle, a `main.mjs` is not ours. */
-function command(): string[] {
+async function command(): Promise<string[]> {
   const given = process.env.MYELIN_COMMAND?.match(/"[^"]*"|'[^']*'|\S+/g)
   if (given) return given.map((word) => word.replace(/^(["'])(.*)\1$/, '$2'))
   const folder = import.meta.dirname ?? ''
   const isPackaged = existsSync(join(folder, 'node-version.mjs'))
+  const { scriptProgram } = await import('@myelin/command')
   const own = isPackaged ? scriptProgram(join(folder, 'main.mjs')) : undefined
   return own === undefined ? ['myelin'] : [own.program, ...own.words]
 }

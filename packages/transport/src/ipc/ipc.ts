@@ -5,13 +5,13 @@
 
 import type { Socket } from 'node:net'
 import { silentLogger } from '@myelin/base'
-import { addressError, ipcAddress, ipcPath, pipePath, unnamedAddress } from '../address.ts'
+import { ipcPath } from '../address.ts'
+import { addressError, ipcAddress, unnamedAddress } from '../address-text.ts'
 import { integerOption } from '../errors.ts'
-import type { ByteStream, DialOptions, StreamTransport } from '../ports.ts'
-import { dialNet } from '../tcp/net-dial.ts'
-import { type ListenerOptions, listenerBounds, socketOptions } from '../tcp/net-listener.ts'
-import { NetStream } from '../tcp/net-stream.ts'
-import { checkUnixPath, listenUnix, shortUnixPath } from './unix-server.ts'
+import type { StreamTransport } from '../ports.ts'
+import { type ListenerOptions, listenerBounds } from '../tcp/net-listener.ts'
+import { dialSocket, ipcStream, systemPath } from './unix-client.ts'
+import { listenUnix } from './unix-server.ts'
 
 /** Options of the transport `ipc`. */
 export interface IpcOptions extends ListenerOptions {
@@ -32,18 +32,9 @@ export function ipc(options: IpcOptions = {}): StreamTransport {
     kind: 'stream',
     name: 'ipc',
     handles: (address) => ipcPath(address).ok,
-    dial: async (address, { signal }: DialOptions = {}) => {
-      const path = systemPath(address, platform)
-      checkUnixPath(path, path, platform)
-      return dialNet({
-        what: `cannot dial ${address}`,
-        signal,
-        open: () => NetStream.connect({ ...socketOptions, path: shortUnixPath(path, platform) }),
-        wrap: (socket) => ipcStream(socket, unnamedAddress, ipcAddress(pathOf(address))),
-      })
-    },
+    dial: async (address, options) => await dialSocket(pathOf(address), options),
     listen: async (address, onStream) => {
-      const path = systemPath(address, platform)
+      const path = systemPath(pathOf(address), platform)
       const name = ipcAddress(pathOf(address))
       const what = `cannot listen on ${address}`
       const onSocket = (socket: Socket) => onStream(ipcStream(socket, name, unnamedAddress))
@@ -53,18 +44,8 @@ export function ipc(options: IpcOptions = {}): StreamTransport {
   }
 }
 
-function ipcStream(socket: Socket, localAddress: string, remoteAddress: string): ByteStream {
-  return new NetStream(socket, { transport: 'ipc', localAddress, remoteAddress, canReset: false })
-}
-
 function pathOf(address: string): string {
   const path = ipcPath(address)
-  if (!path.ok) throw addressError(address, path.fault)
-  return path.value
-}
-
-function systemPath(address: string, platform: NodeJS.Platform): string {
-  const path = pipePath(pathOf(address), platform)
   if (!path.ok) throw addressError(address, path.fault)
   return path.value
 }

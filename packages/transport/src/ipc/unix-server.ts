@@ -2,18 +2,12 @@
 // removes it at the end.
 
 import type { Server, Socket } from 'node:net'
-import { dirname, relative } from 'node:path'
-import { type Logger, shellWord } from '@myelin/base'
-import { TransportError } from '../errors.ts'
-import { unixPathBytesMaxBsd, unixPathBytesMaxLinux } from '../limits.ts'
+import type { Logger } from '@myelin/base'
 import type { Listener } from '../ports.ts'
-import {
-  type ListenerBounds,
-  openServer,
-  serverListener,
-  socketOptions,
-} from '../tcp/net-listener.ts'
+import { type ListenerBounds, openServer, serverListener } from '../tcp/net-listener.ts'
+import { socketOptions } from '../tcp/net-stream.ts'
 import { PrivateFolder, publishSocket } from './socket-file.ts'
+import { checkUnixPath, shortUnixPath } from './unix-client.ts'
 
 export interface ListenUnix {
   /** The system's name: an absolute path, or the name of a Windows pipe. */
@@ -51,36 +45,4 @@ export async function listenUnix(options: ListenUnix): Promise<Listener> {
     server.close()
     throw error
   }
-}
-
-/** Returns the longest socket path in bytes, or undefined if the system has another limit. */
-export function unixPathBytesMax(platform: NodeJS.Platform): number | undefined {
-  if (platform === 'win32') return undefined
-  return platform === 'linux' || platform === 'android'
-    ? unixPathBytesMaxLinux
-    : unixPathBytesMaxBsd
-}
-
-/**
- * Returns the path for the system. It is relative to the current folder if it would otherwise be
- * too long.
- */
-export function shortUnixPath(path: string, platform: NodeJS.Platform): string {
-  const max = unixPathBytesMax(platform)
-  if (max === undefined || Buffer.byteLength(path) <= max) return path
-  const near = relative(process.cwd(), path)
-  return Buffer.byteLength(near) <= max ? near : path
-}
-
-/**
- * Refuses a path that does not fit into `sun_path`, because some systems would cut it and bind
- * elsewhere.
- */
-export function checkUnixPath(bound: string, path: string, platform: NodeJS.Platform): void {
-  const max = unixPathBytesMax(platform)
-  const bytes = Buffer.byteLength(shortUnixPath(bound, platform))
-  if (max === undefined || bytes <= max) return
-  const problem = `the socket path ${path} is ${bytes - max} bytes too long for this system`
-  const mend = `choose a shorter folder, or run this in ${shellWord(dirname(path))}`
-  throw new TransportError('TRANSPORT_ADDRESS', `${problem}; ${mend}`, { kind: 'usage' })
 }

@@ -2,7 +2,8 @@
 // simulator schedules the delivery and the same calls lead to the same run. There are no sockets
 // and no timers.
 
-import { addressError, memoryName, splitPeer } from '../address.ts'
+import { memoryName, splitPeer } from '../address.ts'
+import { addressError } from '../address-text.ts'
 import { abortedError, TransportError } from '../errors.ts'
 import { memoryEndpointsMax } from '../limits.ts'
 import type { ByteStream, DatagramTransport, Listener, StreamTransport } from '../ports.ts'

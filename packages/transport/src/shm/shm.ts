@@ -7,9 +7,11 @@
 import { connect, type Socket } from 'node:net'
 import { availableParallelism } from 'node:os'
 import { type Logger, silentLogger } from '@myelin/base'
-import { addressError, shmAddress, shmPath, unnamedAddress } from '../address.ts'
+import { shmAddress, shmPath } from '../address.ts'
+import { addressError, unnamedAddress } from '../address-text.ts'
 import { abortedError, integerOption, TransportError } from '../errors.ts'
-import { checkUnixPath, listenUnix, shortUnixPath } from '../ipc/unix-server.ts'
+import { checkUnixPath, shortUnixPath } from '../ipc/unix-client.ts'
+import { listenUnix } from '../ipc/unix-server.ts'
 import {
   shmConnectionsDefault,
   shmPollUsDefault,
@@ -23,7 +25,8 @@ import {
 import type { ByteStream, DialOptions, Listener, StreamTransport } from '../ports.ts'
 import { canShareMemory, requireSharedMemory } from '../shm-native.ts'
 import { transportErrorOf } from '../system-errors.ts'
-import { type ListenerOptions, listenerBounds, socketOptions } from '../tcp/net-listener.ts'
+import { type ListenerOptions, listenerBounds } from '../tcp/net-listener.ts'
+import { socketOptions } from '../tcp/net-stream.ts'
 import { acceptMemory, isRingSize, offerMemory, type SharedRings } from './shm-handshake.ts'
 import { ShmStream } from './shm-stream.ts'
 

@@ -11,11 +11,11 @@ import {
   connectionsDefault,
   connectionsMax,
   keepAliveDelayMs,
-  socketHighWaterBytes,
 } from '../limits.ts'
 import type { Listener } from '../ports.ts'
 import { SparseLog } from '../sparse-log.ts'
 import { transportErrorOf } from '../system-errors.ts'
+import { socketOptions } from './net-stream.ts'
 import { balancerList } from './proxied-callers.ts'
 
 export interface ListenerOptions {
@@ -52,12 +52,6 @@ export interface ListenerBounds {
   readonly admits: ((remoteAddress: string) => boolean) | undefined
   readonly isBalancer: (address: string) => boolean
 }
-
-/** Socket options for both ends of a connection. */
-export const socketOptions = {
-  allowHalfOpen: true,
-  highWaterMark: socketHighWaterBytes,
-} as const
 
 /** Options for TCP: small records are sent at once, and dead peers are noticed. */
 export const tcpSocketOptions = {

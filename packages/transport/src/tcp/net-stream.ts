@@ -10,12 +10,18 @@
 import { connect, type NetConnectOpts, type Socket } from 'node:net'
 import { emptyBytes } from '@myelin/base'
 import { attachedTwiceError } from '../errors.ts'
-import { readBytesMax, streamTurnMsMax } from '../limits.ts'
+import { readBytesMax, socketHighWaterBytes, streamTurnMsMax } from '../limits.ts'
 import type { ByteStream, ByteStreamHandlers } from '../ports.ts'
 import { readBuffer } from '../read-buffer.ts'
 import { transportErrorOf } from '../system-errors.ts'
 import { setOnRead } from './socket-onread.ts'
 import { socketPolling } from './socket-polling.ts'
+
+/** Socket options for both ends of a connection. */
+export const socketOptions = {
+  allowHalfOpen: true,
+  highWaterMark: socketHighWaterBytes,
+} as const
 
 /** This is looked up once, because it is called twice for each chunk. */
 const nowMs = performance.now.bind(performance)

@@ -27,18 +27,19 @@ export interface WebCallers {
   admit(socket: Socket, request: ForwardedRequest, suffix: string): string | undefined
 }
 
-const isLoopback = addressList('loopback', ['127.0.0.0/8', '::1'])
+let loopback: ((address: string) => boolean) | undefined
 /** RFC 1918, RFC 6598, RFC 4193, and link-local addresses. */
-const isPrivate = addressList('private', [
+const privateNetworks = [
   ...['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', '169.254.0.0/16'],
   ...['fc00::/7', 'fe80::/10'],
-])
+]
 
 export { addressList }
 
 /** Throws `TRANSPORT_OPTION` if a network is not valid. */
 export function webCallers(options: WebCallerOptions): WebCallers {
   const { trustedProxies = [], admits = () => true, isBehindWebServer = () => false } = options
+  const isPrivate = addressList('private', privateNetworks)
   const isTrusted = addressList('trustedProxies', trustedProxies)
   /** For a request without a header of a proxy. */
   const isWebServer = (socket: Socket, peer: string, { headers }: ForwardedRequest): boolean => {
@@ -114,4 +115,10 @@ function isOtherHost(field: ForwardedRequest['headers'][string]): boolean {
 
 function ownName(): string | undefined {
   return hostname().toLowerCase().split('.')[0]
+}
+
+/** The list is made at its first use, because the first check of an IPv6 address takes milliseconds. */
+function isLoopback(address: string): boolean {
+  loopback ??= addressList('loopback', ['127.0.0.0/8', '::1'])
+  return loopback(address)
 }

@@ -7,8 +7,9 @@
 
 import { type BindOptions, createSocket, type Socket } from 'node:dgram'
 import { type Logger, silentLogger } from '@myelin/base'
-import { addressError, udpAddress, udpEndpoint } from '../address.ts'
+import { udpAddress, udpEndpoint } from '../address.ts'
 import type { UdpEndpoint } from '../address-place.ts'
+import { addressError } from '../address-text.ts'
 import { integerOption, optionError } from '../errors.ts'
 import {
   datagramBytesMax,

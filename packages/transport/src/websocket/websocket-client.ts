@@ -11,8 +11,9 @@
  * A browser cannot stop its socket from receiving. So if a reader pauses, bytes pile up in memory,
  * and at 64 MiB the stream breaks. The session's flow control keeps peers far below that.
  */
-import { addressError, parseAddress, unnamedAddress, websocketEndpoint } from '../address.ts'
+import { parseAddress, websocketEndpoint } from '../address.ts'
 import type { WebSocketEndpoint } from '../address-place.ts'
+import { addressError, unnamedAddress } from '../address-text.ts'
 import { abortedError, handshakeError, TransportError } from '../errors.ts'
 import { webSocketPollMs } from '../limits.ts'
 import type { ByteStream, DialOptions, StreamTransport } from '../ports.ts'

@@ -3,8 +3,8 @@
 import { LineReader, MyelinError, shellWord } from '@myelin/base'
 import { NodeError, reasonOfFault } from '@myelin/feature'
 import { followPages, type ItemOf, toJsonForm } from '@myelin/feature/calls'
-import { type ByteStream, ipc, TransportError } from '@myelin/transport'
-import { nearControlAddress } from './control-address.ts'
+import { type ByteStream, dialSocket, TransportError } from '@myelin/transport'
+import { socketPath } from '@myelin/transport/socket-path'
 import { encodeControlLine, parseControlResponse } from './control-lines.ts'
 import type { ControlFault, ControlMethod, ControlMethods } from './control-protocol.ts'
 import { controlLineBytesMax } from './limits.ts'
@@ -31,7 +31,7 @@ export interface Control extends AsyncDisposable {
 /** Connects to the daemon of a home. Throws `NODE_DAEMON_ABSENT` if none is running. */
 export async function connectControl(home: string): Promise<Control> {
   try {
-    return new ControlClient(await ipc().dial(nearControlAddress(home)))
+    return new ControlClient(await dialSocket(socketPath(home, 'control.sock')))
   } catch (cause) {
     if (!(cause instanceof TransportError)) throw cause
     // A path is too long only if its folder does not exist.
