@@ -3,6 +3,7 @@
 import { posix } from 'node:path'
 
 const list = 'runtime/agent/src/features.ts'
+const attachedList = 'runtime/node/src/attached-features.ts'
 const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 
 /**
@@ -19,7 +20,9 @@ export function* featureFaults(
     const isAgent = /^(?:runtime\/(?:agent|daemon|node)|apps\/cli)\//.test(own)
     // The index of node passes on some names of features, such as the types of an agent's members.
     const mayName =
-      path === list || (posix.basename(path) === 'index.ts' && !/^import /m.test(source))
+      path === list ||
+      path === attachedList ||
+      (posix.basename(path) === 'index.ts' && !/^import /m.test(source))
     for (const [, named = ''] of source.replace(/^ *(?:\*|\/\/).*$/gm, '').matchAll(imports)) {
       if (named.startsWith('.') && !posix.join(posix.dirname(path), named).startsWith(own))
         yield `${path} imports ${named} from the inside of another package`

@@ -15,7 +15,6 @@ import type { DashboardPart, DashboardViewPart } from './dashboard.ts'
 import type { DoorOperation } from './door-operations.ts'
 import type { AllDuties, FeatureDuties, HealthLine } from './duties.ts'
 import type { FeatureHost } from './host.ts'
-import type { ProgramDoor } from './program-door.ts'
 import type { Group, GroupMembers, Relation, ValueOf } from './settings/schema.ts'
 import type { FeatureStore, Restoring } from './stores.ts'
 
@@ -25,9 +24,7 @@ type None = Record<never, never>
 export interface FeatureShape {
   /** What `attach` returns. */
   readonly attached?: Attachment
-  /** What `atDoor` returns. */
-  readonly atDoor?: object
-  /** The members that `attached` and `atDoor` both have, with types that fit both. */
+  /** The members that an own agent and an attached one both have, with types that fit both. */
   readonly common?: object
   /** The type of `attached.network` for programs, if it depends on that of their agent. */
   readonly generic?: GenericNetwork
@@ -210,11 +207,6 @@ export interface Feature<
     readonly slot: SlotOf<Running, Shape>
     readonly daemon: ShapePart<Shape, 'daemon'>
   }): Promise<ShapePart<Shape, 'service', AsyncDisposable>>
-  /**
-   * Loads the members that a built-in feature adds to the agent of `attachAgent`.
-   * @internal
-   */
-  atDoor?(door: ProgramDoor<MethodsOf<Shape>>): Promise<ShapePart<Shape, 'atDoor'>>
   /** Loads its methods for the control socket. */
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
   /**

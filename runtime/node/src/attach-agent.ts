@@ -1,16 +1,15 @@
-// The entry to the attached client, which only a program that attaches loads.
+// The attached client, with the members of the built-in features.
 
 import type { BuiltInFeature, PartsOf } from '@myelin/agent'
-import { builtInFeatures } from '@myelin/agent'
 import { programTracer } from '@myelin/base/tracing'
-import type { AttachedCore, AttachOptions, CommonCore } from '@myelin/door/attach'
+import { type AttachedCore, type AttachOptions, attach, type CommonCore } from '@myelin/door/attach'
+import { type AttachedFeatures, attachedFeatures } from './attached-features.ts'
 
-type AtDoor = PartsOf<BuiltInFeature, 'atDoor'>
 type Common = PartsOf<BuiltInFeature, 'common'>
 
 /** What `attachAgent` returns. Its members work like those of `createAgent`. */
-export interface AttachedAgent extends AttachedCore, Omit<AtDoor, 'topics'> {
-  readonly topics: AttachedCore['topics'] & AtDoor['topics']
+export interface AttachedAgent extends AttachedCore, Omit<AttachedFeatures, 'topics'> {
+  readonly topics: AttachedCore['topics'] & AttachedFeatures['topics']
 }
 
 /** What the agents of `createAgent` and `attachAgent` both have, so that a function can take either. */
@@ -28,7 +27,6 @@ export interface CommonAgent extends CommonCore, Omit<Common, 'topics'> {
  * await using agent = await attachAgent()
  */
 export async function attachAgent(options: AttachOptions = {}): Promise<AttachedAgent> {
-  const { attach } = await import('@myelin/door/attach')
-  const agent = await programTracer.run(undefined, () => attach(options, builtInFeatures))
+  const agent = await programTracer.run(undefined, () => attach(options, attachedFeatures))
   return agent as AttachedAgent
 }

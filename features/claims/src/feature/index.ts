@@ -40,7 +40,6 @@ export interface ClaimMembers {
 
 interface Shape {
   readonly attached: { readonly members: ClaimMembers }
-  readonly atDoor: { readonly claims: DoorClaims }
   readonly common: { readonly claims: DoorClaims }
   readonly methods: ClaimMethods
   readonly core: ClaimsCore
@@ -106,9 +105,6 @@ export const claims: Feature<Claims, Record<never, never>, Shape> = {
   },
   open: async (host) => (await import('./agent-claims.ts')).openClaims(host),
   control: async () => (await import('./control.ts')).claimControl,
-  atDoor: async (door) => ({
-    claims: (await import('./attached/attached-claims.ts')).attachedClaims(door),
-  }),
   commandGroups: { claim: 'Unique names and shared budgets, Byzantine fault tolerant' },
   commands: {
     'claim start': async () => (await import('./commands/start.ts')).claimStart,

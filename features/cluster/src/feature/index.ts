@@ -49,7 +49,6 @@ export interface ClusterMembers {
 
 interface Shape {
   readonly attached: { readonly members: ClusterMembers; readonly listeners: ClusterListeners }
-  readonly atDoor: { readonly cluster: DoorCluster }
   readonly common: { readonly cluster: DoorCluster }
   readonly methods: ClusterMethods
   readonly core: ClusterNeeds
@@ -124,9 +123,6 @@ export const clusters: Feature<Cluster, Record<never, never>, Shape> = {
     return (await import('./agent-cluster.ts')).openCluster({ ...host, listeners, decideByClaim })
   },
   control: async () => (await import('./control.ts')).clusterControl,
-  atDoor: async (door) => ({
-    cluster: (await import('./attached/attached-cluster.ts')).attachedCluster(door),
-  }),
   commandGroups: { cluster: 'Consensus by Raft, or Byzantine fault tolerant by PBFT' },
   commands: {
     'cluster start': async () => (await import('./commands/start.ts')).clusterStart,

@@ -1,7 +1,7 @@
 // Groups as a feature of an agent.
 
 import { type Feature, forwardTo } from '@myelin/feature'
-import type { AnyReads, AsyncReads } from '@myelin/feature/attached'
+import type { AnyReads } from '@myelin/feature/attached'
 import type { AgentGroups, GroupsLife, RunningGroups } from './agent-groups.ts'
 import type { DoorGroups } from './attached/door-group.ts'
 import type { GroupsCore } from './certificates.ts'
@@ -37,7 +37,6 @@ interface Shape {
     readonly life: GroupsLife
     close(): void
   }
-  readonly atDoor: { readonly groups: DoorGroups<AsyncReads> }
   readonly common: { readonly groups: DoorGroups<AnyReads> }
   readonly methods: GroupMethods
   readonly core: GroupsCore
@@ -70,9 +69,6 @@ export const groups: Feature<RunningGroups, Record<never, never>, Shape> = {
   },
   open: async (host, { life }) => (await import('./home-groups.ts')).openHomeGroups(host, life),
   control: async () => (await import('./control.ts')).groupControl,
-  atDoor: async (door) => ({
-    groups: (await import('./attached/attached-groups.ts')).attachedGroups(door),
-  }),
   doorOperations,
   completions: {
     groups: {

@@ -77,7 +77,6 @@ export interface JobMembers {
 
 interface Shape {
   readonly attached: { readonly members: JobMembers }
-  readonly atDoor: { readonly jobs: AttachedJobs }
   readonly common: { readonly jobs: AttachedJobs }
   readonly core: JobsCore
   readonly methods: JobMethods
@@ -110,9 +109,6 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
   },
   open: async (host) => (await import('./agent-jobs.ts')).openJobs(host),
   control: async () => (await import('./control.ts')).jobControl,
-  atDoor: async (door) => ({
-    jobs: (await import('./attached/attached-jobs.ts')).attachedJobs(door),
-  }),
   dashboardView: {
     title: 'Jobs',
     open: async (running, host) => (await import('./view/jobs-view.ts')).jobsView(running, host),

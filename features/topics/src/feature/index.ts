@@ -15,7 +15,6 @@ export type { RetainedTopics } from './members.ts'
 
 interface Shape {
   readonly attached: { readonly topics: RetainedTopics; retaining(): Promise<Retaining> }
-  readonly atDoor: { readonly topics: RetainedTopics }
   readonly common: { readonly topics: RetainedTopics }
   readonly methods: TopicMethods
 }
@@ -48,7 +47,6 @@ export const retainedTopics: Feature<RunningTopics, typeof settings, Shape> = {
       await (await retaining()).list(),
     ),
   control: async () => (await import('./control.ts')).topicControl,
-  atDoor: async (door) => ({ topics: (await import('./attached-topics.ts')).attachedTopics(door) }),
   doorOperations: [
     {
       name: 'read',

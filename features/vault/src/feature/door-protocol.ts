@@ -33,7 +33,7 @@ import {
 import { batchChangesMax } from '../limits.ts'
 import type { VaultProof } from '../receipts/proof.ts'
 import type { ConsentRecord } from '../rights/consents.ts'
-import { type VaultRule, vaultRights } from '../rights/permits.ts'
+import { type VaultRule, vaultRights } from '../rights/rules.ts'
 import type { VaultSuspect } from '../sync/suspects.ts'
 
 /** The empty text is a key, too. */

@@ -1,7 +1,7 @@
 // Vaults as a feature of an agent.
 
 import { type Feature, forwardTo, type Restoring, type StateCopiesCore } from '@myelin/feature'
-import type { AnyReads, AsyncReads } from '@myelin/feature/attached'
+import type { AnyReads } from '@myelin/feature/attached'
 import type { Vaults } from './agent-vaults.ts'
 import type { DoorVaults } from './attached/door-vault.ts'
 import {
@@ -43,7 +43,6 @@ export interface VaultMembers {
 
 interface Shape {
   readonly attached: { readonly members: VaultMembers }
-  readonly atDoor: { readonly vault: DoorVaults<AsyncReads> }
   readonly common: { readonly vault: DoorVaults<AnyReads> }
   readonly methods: VaultMethods
   readonly core: StateCopiesCore
@@ -72,9 +71,6 @@ export const vaults: Feature<Vaults, Record<never, never>, Shape> = {
   },
   open: async (host) => (await import('./home-vaults.ts')).openHomeVaults(host),
   control: async () => (await import('./control.ts')).vaultControl,
-  atDoor: async (door) => ({
-    vault: (await import('./attached/attached-vaults.ts')).attachedVaults(door),
-  }),
   dashboard: {
     title: 'Vaults',
     tables: async (running, nameOf) =>

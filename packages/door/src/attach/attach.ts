@@ -8,7 +8,7 @@ import {
   type SubscribeOptions,
   type TopicReaderOptions,
 } from '@myelin/fabric'
-import type { AnyFeature, DoorReading, ProgramDoor } from '@myelin/feature'
+import type { DoorReading, ProgramDoor } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { ReaderOptions, TakenMail } from '@myelin/mail'
 import { type MessageEnds, Reader } from '@myelin/mail/reading'
@@ -34,7 +34,7 @@ const { checkOptions } = rules
 /** The result also has the members that the features add. */
 export async function attach(
   options: AttachOptions,
-  features: readonly AnyFeature[],
+  features: (door: ProgramDoor<never>) => { readonly topics: object },
 ): Promise<AttachedCore> {
   checkOptions('attachAgent', options, rules.attachRules)
   if (options.home !== undefined && options.socket !== undefined)
@@ -55,7 +55,7 @@ export async function attach(
     closing ??= attachment.close(terms.drainMs)
     await closing
   }
-  const members = await featureMembers(attachment, types, features)
+  const members = features(doorOf(attachment, types))
   const messaging = {
     ...({ ...sending, ...receiving } as Pick<
       AttachedCore,
@@ -113,12 +113,8 @@ export async function attach(
   } as AttachedCore
 }
 
-async function featureMembers(
-  attachment: Attachment,
-  types: MessageTypes,
-  features: readonly AnyFeature[],
-): Promise<{ readonly topics?: object }> {
-  const door: ProgramDoor<object> = {
+function doorOf(attachment: Attachment, types: MessageTypes): ProgramDoor<never> {
+  return {
     clock,
     logger: attachment.logger,
     drain: attachment.drain,
@@ -141,7 +137,6 @@ async function featureMembers(
       return { reader: new Reader(source), ready: source.ready }
     },
   }
-  return Object.assign({}, ...(await Promise.all(features.map((one) => one.atDoor?.(door)))))
 }
 
 /** The agent drops answers, publications and mail of a type whose name it does not know. */

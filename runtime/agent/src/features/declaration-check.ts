@@ -37,7 +37,6 @@ const featureKeys: Readonly<Record<keyof AnyFeature, true>> = {
   serve: true,
   control: true,
   doorCalls: true,
-  atDoor: true,
   doorNames: true,
   doorOperations: true,
   commands: true,

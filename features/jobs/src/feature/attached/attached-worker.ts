@@ -11,7 +11,7 @@ import { SleepDelays } from '../../sleep-delays.ts'
 import type { WorkTerms } from '../../work-terms.ts'
 import type { JobMethods } from '../protocol.ts'
 import { stepsVersion, type WorkNews } from '../worker-protocol.ts'
-import { AttachedRun } from './attached-run.ts'
+import type { AttachedRun } from './attached-run.ts'
 
 /** The agent outlives a program that hangs, and gives its jobs to others after this time. */
 const leaseMs = 30_000
@@ -32,11 +32,13 @@ export class AttachedWorker {
     this.#door = door
     this.#terms = terms
     this.#channel = door.keep(`the worker of "${queue}"`, async (methods, signal) => {
+      // Only a program with a worker loads what runs handlers and steps.
+      const { AttachedRun: Run } = await import('./attached-run.ts')
       if (this.#isClosing) return { ended: Promise.resolve() }
       const { keepRunsMs } = runOptionsOf(options)
       const params = { ...options, queue, keepRunsMs, leaseMs, stepsVersion, isExact: true }
       const news = await methods.follow('job-work', params, signal)
-      return { ended: this.#serve(methods, news, signal) }
+      return { ended: this.#serve(methods, news, { signal, Run }) }
     })
     this.ready = this.#channel.ready
     this.#draining = door.drain.addWorker((drainMs) => this.close(drainMs))
@@ -52,7 +54,7 @@ export class AttachedWorker {
   async #serve(
     methods: DoorMethods<JobMethods>,
     all: AsyncIterable<WorkNews>,
-    signal: AbortSignal,
+    { signal, Run }: { readonly signal: AbortSignal; readonly Run: typeof AttachedRun },
   ): Promise<void> {
     const [door, terms] = [this.#door, this.#terms]
     const { clock } = door
@@ -77,7 +79,7 @@ export class AttachedWorker {
         } else if (news.kind !== 'job') runs.get(news.run)?.take(news)
         else if (!signal.aborted) {
           const over = () => void runs.delete(news.run)
-          const run = new AttachedRun(news, {
+          const run = new Run(news, {
             door,
             methods,
             worker,

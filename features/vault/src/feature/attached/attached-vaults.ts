@@ -8,11 +8,11 @@ import type { AgentId } from '@myelin/identity'
 import { checkOptions } from '../../errors.ts'
 import { checkRules, declineRules, joinRules } from '../../options.ts'
 import type { ProvenEntry } from '../../receipts/proof.ts'
-import { requireAgentId } from '../../rights/permits.ts'
+import { requireAgentId } from '../../rights/rules.ts'
 import type { VaultCheck } from '../agent-vaults.ts'
 import { decodeExact } from '../exact-values.ts'
 import type { VaultMethods } from '../protocol.ts'
-import { AttachedVault } from './attached-vault.ts'
+import type { AttachedVault } from './attached-vault.ts'
 import type { DoorVaults } from './door-vault.ts'
 import { vaultClient } from './vault-client.ts'
 
@@ -27,7 +27,8 @@ export function attachedVaults(door: ProgramDoor<VaultMethods>): DoorVaults<Asyn
   const client = vaultClient(door)
   // All callers get the same handle of a vault, which orders their writes and transactions.
   const handles = new Map<string, AttachedVault>()
-  const handleOf = ({ id, founder }: { readonly id: string; readonly founder: AgentId }) => {
+  const handleOf = async ({ id, founder }: { readonly id: string; readonly founder: AgentId }) => {
+    const { AttachedVault } = await import('./attached-vault.ts')
     const handle = handles.get(id) ?? new AttachedVault(vaultClient(door), id, founder)
     handles.set(id, handle)
     return handle
@@ -48,11 +49,13 @@ export function attachedVaults(door: ProgramDoor<VaultMethods>): DoorVaults<Asyn
       return { id, name, from }
     },
     list: async () =>
-      (await client.call('vault-list', {})).vaults.map((one) => ({
-        name: one.name,
-        vault: handleOf(one),
-        holdsName: one.holdsName,
-      })),
+      await Promise.all(
+        (await client.call('vault-list', {})).vaults.map(async (one) => ({
+          name: one.name,
+          vault: await handleOf(one),
+          holdsName: one.holdsName,
+        })),
+      ),
     offers: async () =>
       (await client.call('vault-list', {})).offers.map(({ id, name, from }) => ({
         id,
