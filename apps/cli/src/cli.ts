@@ -12,13 +12,9 @@ import {
   type OutputStream,
   parseCommandLine,
   printable,
-  type UnknownName,
-  usageError,
 } from '@myelin/command'
-import { findCommand, subcommandsOf } from './commands.ts'
-import { commandHelp, groupList, helpDocument, shortList } from './help.ts'
 import { type CliHost, cliHost } from './host.ts'
-import { didYouMean, nearestCommands, unknownCommand } from './nearest-command.ts'
+import { findAmong, ownCommands } from './own-commands.ts'
 
 export interface CliEnvironment {
   readonly stdout: OutputStream
@@ -57,15 +53,16 @@ async function dispatch(
 ): Promise<number> {
   const [first = ''] = words
   if (first === '' || first === '--json') {
-    for (const line of await shortList()) context.output.note(line)
+    for (const line of await (await import('./help.ts')).shortList()) context.output.note(line)
     return 2
   }
-  const found = findCommand(words)
-  if (found === undefined) return dispatchGroup(words, context)
+  const found = findAmong(ownCommands, words) ?? (await import('./commands.ts')).findCommand(words)
+  if (found === undefined) return await (await import('./usage.ts')).dispatchGroup(words, context)
   const command = await found.entry.load()
   try {
     const line = parseCommandLine(command, found.rest)
     if (line.options.help === true) {
+      const { commandHelp, helpDocument } = await import('./help.ts')
       context.output.result(helpDocument(command), () =>
         commandHelp(command, context.output.columns),
       )
@@ -75,37 +72,8 @@ async function dispatch(
     return (await command.execute(line, context)) ?? 0
   } catch (error) {
     if (!isUsageError(error)) throw error
-    const page = `see "myelin ${command.name} --help"`
-    // `swarm cordinate` reaches the command `swarm`, although one below it was meant.
-    const mayBeBelow = subcommandsOf(command.name).length > 0 && !words[1]?.startsWith('-')
-    const below = mayBeBelow ? await nearestCommands(words) : []
-    const hint = didYouMean(below) || (await meant(error.unknown))
-    throw usageError(`${command.name}: ${error.message}${hint}; ${page}`)
+    throw await (await import('./usage.ts')).withAdvice(error, command, words)
   }
-}
-
-/** `myelin config` names a group of commands, not a command. Any other word here is unknown. */
-async function dispatchGroup(
-  words: readonly string[],
-  context: CommandContext<CliHost>,
-): Promise<number> {
-  const [first = '', second] = words
-  const members = subcommandsOf(first)
-  if (members.length > 0 && (second === '--help' || second === '-h')) {
-    const lines = await groupList(first, context.output.columns)
-    context.output.result({ commands: members.map((name) => `${first} ${name}`) }, () => lines)
-    return 0
-  }
-  if (first.startsWith('-')) {
-    throw usageError(`unknown option ${JSON.stringify(printable(first))}; see "myelin help"`)
-  }
-  if (members.length > 0 && (second === undefined || second.startsWith('-'))) {
-    throw usageError(
-      `${first} needs a second word: ${members.join(', ')}; see "myelin ${first} --help"`,
-    )
-  }
-  const page = members.length > 0 ? `see "myelin ${first} --help"` : 'see "myelin help"'
-  throw usageError(`${await unknownCommand(words)}; ${page}`)
 }
 
 /**
@@ -124,14 +92,6 @@ export function normalise(words: readonly string[]): readonly string[] {
 function hasFlag(words: readonly string[], flag: string): boolean {
   const end = words.indexOf('--')
   return (end < 0 ? words : words.slice(0, end)).includes(flag)
-}
-
-/** Returns `; did you mean …`, or nothing if no name is close. Loaded only after an error, to keep the start fast. */
-async function meant(unknown: UnknownName | undefined): Promise<string> {
-  if (unknown === undefined) return ''
-  const { nearestName } = await import('@myelin/node')
-  const nearest = nearestName(unknown.name, unknown.known)
-  return didYouMean(nearest === undefined ? [] : [nearest])
 }
 
 /** Shows the control characters of an error. Its line breaks and tabs stay, unless they come from `words` of the command line. */

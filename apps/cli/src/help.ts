@@ -9,7 +9,8 @@ import {
   promises,
   sectionOf,
 } from './command-sections.ts'
-import { type CommandEntry, commandGroups, commands, subcommandsOf } from './commands.ts'
+import { commandGroups, commands, subcommandsOf } from './commands.ts'
+import type { CommandEntry } from './own-commands.ts'
 
 type Row = readonly [name: string, summary: string]
 

@@ -25,8 +25,10 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
   const opener =
     (way: 'openCallerControl' | 'openDaemonControl') =>
     async <Methods extends MethodTypes<Methods>>(options: AgentChoice) => {
-      const open = (await import('./agent/agent-control.ts'))[way]
-      const control: unknown = await open(await settingsOf(options))
+      const { openNamedDaemon } = await import('./agent/named-daemon.ts')
+      const control: unknown =
+        (await openNamedDaemon({ options, environment })) ??
+        (await (await import('./agent/agent-control.ts'))[way](await settingsOf(options)))
       // The agent checks each call against the methods that its features declare.
       return control as AgentCalls<Methods>
     }

@@ -5,9 +5,10 @@ import { parseCommandLine } from '../../../packages/command/src/command-line.ts'
 import { StopRequest, tellingStop } from '../../../packages/command/src/stop-request.ts'
 import { Output, printable } from '../../../packages/command/src/terminal/output.ts'
 import { alignColumns } from '../../../packages/command/src/terminal/table.ts'
-import { type CommandEntry, commands, findCommand, subcommandsOf } from '../src/commands.ts'
+import { commands, findCommand, subcommandsOf } from '../src/commands.ts'
 import { commandHelp } from '../src/help.ts'
 import { nodeVersionFault, runtimeFault } from '../src/node-version.ts'
+import type { CommandEntry } from '../src/own-commands.ts'
 
 const sample = defineCommand({
   name: 'sample',

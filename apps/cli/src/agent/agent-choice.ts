@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { shellWord } from '@myelin/base'
 import { printable } from '@myelin/command'
+import { userAgents } from '@myelin/node'
 import { configuredHome } from '../configuration/configuration.ts'
 import type { AgentRequest, AgentSettings } from './agent-home.ts'
 
@@ -29,7 +30,6 @@ export async function choiceOf(
   request: AgentRequest,
   isRunning: boolean,
 ): Promise<AgentChoiceReport> {
-  const { userAgents } = await import('@myelin/node')
   const found = isRunning ? 'running' : 'stopped'
   return {
     by: settings.isFound === true ? found : await namer(request),

@@ -2,27 +2,23 @@
 
 import { builtInFeatures } from '@myelin/agent/features'
 import { MyelinError, silentLogger } from '@myelin/base'
-import type { AgentCalls } from '@myelin/command'
-import { usageError } from '@myelin/command'
 import { NodeError } from '@myelin/feature'
-import type { Configuration, Control, ControlMethods, NodeAgent } from '@myelin/node'
+import type { Configuration, NodeAgent } from '@myelin/node'
+import { connectControl } from '@myelin/node'
 import { requireEarlierFiles } from '../configuration/configuration.ts'
 import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
-import { unlessEndless } from './idle-wait.ts'
+import { type AgentControl, commandCalls } from './command-calls.ts'
 import { refusingOutdated } from './outdated-daemon.ts'
-
-export type AgentControl = AgentCalls<ControlMethods>
 
 /** Connects to the daemon of the home. Throws `NODE_DAEMON_ABSENT` if none is running. */
 export async function openDaemonControl(settings: AgentSettings): Promise<AgentControl> {
-  const { connectControl } = await import('@myelin/node')
   const up = upCommand(settings)
   const control = await connectControl(settings.home).catch((cause: unknown) => {
     if (!(cause instanceof MyelinError) || cause.code !== 'NODE_DAEMON_ABSENT') throw cause
     const message = `the agent in ${settings.home} is not running; start it with: ${up}`
     throw new NodeError('NODE_DAEMON_ABSENT', message, { cause: cause.cause, kind: 'usage' })
   })
-  return wrap(refusingOutdated(control, settings.home), {
+  return commandCalls(refusingOutdated(control, settings.home), {
     isDaemon: true,
     up,
     close: async () => {},
@@ -119,52 +115,5 @@ export async function ownControl(
 ): Promise<AgentControl> {
   const { localControl } = await import('@myelin/node')
   const { systemClock: clock } = await import('@myelin/base/system')
-  return wrap(localControl({ agent, clock }), { isDaemon: false, up, close })
-}
-
-interface Reach {
-  readonly isDaemon: boolean
-  /** The command that starts this agent, which the agent itself does not know. */
-  readonly up: string
-  readonly close: () => Promise<void>
-}
-
-function wrap(control: Control, { isDaemon, up, close }: Reach): AgentControl {
-  const answered = async <Value>(answer: Promise<Value>) => {
-    try {
-      return await (isDaemon ? answer : unlessEndless(answer, up))
-    } catch (error) {
-      const isParameter = error instanceof MyelinError && error.code === 'NODE_CONTROL'
-      if (!isParameter || error.kind !== 'usage') throw error
-      throw usageError(
-        error.reason === 'not_running'
-          ? error.message.slice(0, -'myelin up'.length) + up
-          : error.message,
-      )
-    }
-  }
-  return {
-    isDaemon,
-    call: (method, params, signal) => answered(control.call(method, params, { signal })),
-    follow: async (method, params, signal) => {
-      const values = await answered(control.follow(method, params, { signal }))
-      const flow = { ...values, next: () => answered(values.next()) }
-      return Object.assign(flow, { [Symbol.asyncIterator]: () => flow })
-    },
-    names: () => namesOf(control),
-    [Symbol.asyncDispose]: async () => {
-      await control[Symbol.asyncDispose]()
-      await close()
-    },
-  }
-}
-
-async function namesOf(control: Control): Promise<ReadonlyMap<string, string>> {
-  const [{ entries }, { peers, others }] = await Promise.all([
-    control.call('trust-list', {}),
-    control.call('peers', {}),
-  ])
-  const trusted = entries.map(({ agent, name, ownName }) => [agent, name ?? ownName ?? ''] as const)
-  const met = [...others, ...peers].map(({ agent, name }) => [agent, name] as const)
-  return new Map<string, string>([...met, ...trusted].filter(([, name]) => name !== ''))
+  return commandCalls(localControl({ agent, clock }), { isDaemon: false, up, close })
 }

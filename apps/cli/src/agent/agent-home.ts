@@ -2,9 +2,11 @@
 
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { recordPath, settingAt } from '@myelin/agent/requirements'
 import { type Logger, MyelinError, redactAddresses, shellWord } from '@myelin/base'
 import { CliError, homeByDefault } from '@myelin/command'
 import type { Configuration, UserAgent } from '@myelin/node'
+import { isAgentHome, userAgents } from '@myelin/node'
 import {
   type ConfigurationRequest,
   configuredHome,
@@ -57,7 +59,6 @@ export interface AgentSettings {
 export async function findAgentHome(
   request: AgentRequest,
 ): Promise<{ readonly home: string; readonly ofMachine: UserAgent | undefined }> {
-  const { isAgentHome } = await import('@myelin/node')
   const named = await namedHome(request)
   const ofMachine = named === undefined ? await findMachineAgent(request) : undefined
   const home = named ?? ofMachine?.path
@@ -100,8 +101,6 @@ export async function loadAgentSettings(request: AgentRequest): Promise<AgentSet
   const flags = { ...request.flags, ...(options.home !== undefined && { home: options.home }) }
   const loaded = await loadEffectiveConfiguration({ ...request, flags, home })
   const { value, files } = loaded
-  const { userAgents } = await import('@myelin/node')
-  const { recordPath, settingAt } = await import('@myelin/agent/requirements')
   const { name, path } = ofMachine ?? userAgents().find((one) => one.path === resolve(home)) ?? {}
   const isNamed = name === undefined || isGiven(loaded, 'name')
   const isOfMachine = path !== undefined

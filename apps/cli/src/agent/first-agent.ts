@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
+import { markUnnamed, meshKeyPath, userAgents } from '@myelin/node'
 import { openHome, withoutDiscovery } from './agent-control.ts'
 import { type AgentRequest, namedHome } from './agent-home.ts'
 import { loadMeshSettings } from './mesh-agent.ts'
@@ -13,7 +14,6 @@ const looksMax = 100
 
 /** Does nothing if the command has an agent already, or the user has no mesh. */
 export async function createFirstAgent(request: AgentRequest): Promise<void> {
-  const { markUnnamed, meshKeyPath, userAgents } = await import('@myelin/node')
   if (!existsSync(meshKeyPath(undefined)) || (await namedHome(request)) !== undefined) return
   const options = { ...request.options, mesh: true, 'mesh-key': undefined }
   for (let looks = 1; userAgents().length === 0; looks += 1)

@@ -3,6 +3,7 @@
 import { redactAddresses, shellWord } from '@myelin/base'
 import { CliError, printable } from '@myelin/command'
 import type { UserAgent } from '@myelin/node'
+import { runningUserHome, userAgents } from '@myelin/node'
 import { hasMeshStart, meshWords, readMeshStart } from './mesh-start.ts'
 
 export interface MachineSearch {
@@ -13,7 +14,6 @@ export interface MachineSearch {
 /** Follows docs/concepts/which-agent.md. Throws `CLI_HOME` if the command must be sure and cannot. */
 export async function findMachineAgent(search: MachineSearch): Promise<UserAgent | undefined> {
   const { mustBeSure = false } = search
-  const { runningUserHome, userAgents } = await import('@myelin/node')
   const all = userAgents()
   const running: UserAgent[] = []
   for (let home = await runningUserHome(); home !== undefined; ) {

@@ -2,6 +2,13 @@
 
 import type { OptionSpecs } from '@myelin/command'
 import { homeByDefault } from '@myelin/command'
+import {
+  connectControl,
+  isAgentHome,
+  keepUserName,
+  takeUserHome,
+  takeUserHomeForUp,
+} from '@myelin/node'
 import { isGiven, loadEffectiveConfiguration } from '../configuration/configuration.ts'
 import {
   type AgentRequest,
@@ -40,7 +47,6 @@ export async function loadMeshSettings(request: MeshRequest): Promise<AgentSetti
   const { options, environment } = request
   if (!options.mesh && options['mesh-key'] === undefined) return await withoutOption(request)
   const flags = { ...request.flags, 'mesh.keyFile': options['mesh-key'] }
-  const { keepUserName, takeUserHome, takeUserHomeForUp } = await import('@myelin/node')
   const loaded = await loadEffectiveConfiguration({
     options,
     environment,
@@ -95,7 +101,6 @@ async function withoutOption(request: MeshRequest): Promise<AgentSettings> {
 
 /** After a reboot, it is easy to start a new agent by mistake, which has none of the old one's state. */
 async function noteStoppedAgent(chosen: string): Promise<void> {
-  const { isAgentHome } = await import('@myelin/node')
   const meant = isAgentHome(chosen) ? undefined : await findMachineAgent({})
   if (meant === undefined || meant.isHost || !(await isAsleep(meant.path))) return
   const start = meshStart(meant.path, meant.name)
@@ -104,7 +109,6 @@ async function noteStoppedAgent(chosen: string): Promise<void> {
 
 /** True if there is an agent in this home that is not running. */
 async function isAsleep(home: string): Promise<boolean> {
-  const { connectControl, isAgentHome } = await import('@myelin/node')
   if (!isAgentHome(home)) return false
   try {
     await using _control = await connectControl(home)

@@ -3,6 +3,7 @@
 import { builtInFeatures } from '@myelin/agent/features'
 import { userFolder } from '@myelin/daemon/control/socket-path'
 import type { Configuration } from '@myelin/node'
+import { inMesh } from '@myelin/node'
 import {
   type ConfigurationRequest,
   type EffectiveConfiguration,
@@ -28,7 +29,6 @@ export async function loadMeshConfiguration(
   request: ConfigurationRequest,
   { home, isBeside, earlier = {} }: MeshPlace,
 ): Promise<MeshConfiguration> {
-  const { inMesh } = await import('@myelin/node')
   const given = await loadEffectiveConfiguration({ ...request, home })
   // The background agent of the machine also has what `myelin connect` has stored.
   const asked = builtInFeatures.map((one) => one.storedSettings?.(home, { userFolder }))

@@ -3,6 +3,7 @@
 
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { isOwnHome, settingAt } from '@myelin/agent/requirements'
 import { describeError, utf8Encode } from '@myelin/base'
 import { CliError } from '@myelin/command'
 import { type EffectiveConfiguration, isGiven } from '../configuration/configuration.ts'
@@ -49,7 +50,6 @@ export function readMeshStart(home: string): MeshStart | undefined {
 }
 
 export async function meshStartOf(loaded: EffectiveConfiguration): Promise<MeshStart> {
-  const { settingAt } = await import('@myelin/agent/requirements')
   const given = Object.keys(notedSettings).filter((path) => isGiven(loaded, path))
   return Object.fromEntries(
     given.map((path) => {
@@ -67,7 +67,6 @@ export function lastingOptions(home: string): MeshStart {
 
 /** Undefined notes a start without `--mesh`. */
 export async function noteMeshStart(home: string, settings: MeshStart | undefined): Promise<void> {
-  const { isOwnHome } = await import('@myelin/agent/requirements')
   const { writeFileAtomic } = await import('@myelin/base/system')
   const path = join(home, fileName)
   if (!isOwnHome(home)) return

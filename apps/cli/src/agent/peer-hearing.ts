@@ -2,7 +2,7 @@
 // until several heartbeats are missing. To know sooner, you have to ping the peer.
 
 import { answerMs } from '@myelin/feature'
-import type { AgentControl } from './agent-control.ts'
+import type { AgentControl } from './command-calls.ts'
 
 /** Returns the round-trip time, or null if no answer comes in time. */
 export async function pingPeer(

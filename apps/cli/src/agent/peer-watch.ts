@@ -5,7 +5,7 @@ import { systemClock } from '@myelin/base/system'
 import { liveBlock, type Output, printable } from '@myelin/command'
 import { answerMs } from '@myelin/feature'
 import type { ControlMethods } from '@myelin/node'
-import type { AgentControl } from './agent-control.ts'
+import type { AgentControl } from './command-calls.ts'
 import { PeerHearing, pingPeer } from './peer-hearing.ts'
 import { peerTable } from './peer-table.ts'
 

@@ -2,6 +2,7 @@
 
 import { describeError } from '@myelin/base'
 import { agentOptions, defineCommand, printable, usageError } from '@myelin/command'
+import { userAgents } from '@myelin/node'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { type Stopped, stopAgent } from '../running/stop-agent.ts'
 
@@ -30,7 +31,6 @@ export const down = defineCommand({
       output.result(stopped, () => [lineOf(stopped)])
       return 0
     }
-    const { userAgents } = await import('@myelin/node')
     const all = await Promise.allSettled(userAgents().map(({ path }) => stopAgent(path, signal)))
     const agents = all.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
     const failures = all.flatMap((one) =>

@@ -14,8 +14,9 @@ import {
 import { answerMs } from '@myelin/feature'
 import type { RouteCost } from '@myelin/mail'
 import type { PunchOutcome, PunchWay } from '@myelin/nat'
-import { type AgentControl, openCallerControl } from '../agent/agent-control.ts'
+import { openCallerControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
 import { pingPeer } from '../agent/peer-hearing.ts'
 
 export const explain = defineCommand({

@@ -12,8 +12,9 @@ import {
   usageError,
 } from '@myelin/command'
 import type { ControlMail } from '@myelin/node'
-import { type AgentControl, openAgentControl } from '../agent/agent-control.ts'
+import { openAgentControl } from '../agent/agent-control.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
 
 /**
  * Characters that are shown of a mail: few if it stays unread, more if it is acknowledged and thus

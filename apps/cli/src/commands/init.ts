@@ -13,6 +13,7 @@ import {
   usageError,
 } from '@myelin/command'
 import type { Configuration } from '@myelin/node'
+import { isAgentHome, loadConfiguration } from '@myelin/node'
 import { passphraseOf } from '../agent/agent-home.ts'
 import { agentConfigurationText } from '../configuration/agent-configuration.ts'
 import { commandHttpRules } from '../configuration/command-http.ts'
@@ -160,7 +161,6 @@ async function checkSettings(
   { name, home, listen, peers }: InitSettings,
   keys: Readonly<Record<string, string>>,
 ): Promise<Pick<Configuration, 'name' | 'home' | 'listen' | 'peers' | 'keys'>> {
-  const { loadConfiguration } = await import('@myelin/node')
   const loaded = loadConfiguration({ flags: { name, home, listen, peers, ...keys } })
   const faults = loaded.ok ? await findUnusableAddresses(loaded) : loaded.faults
   if (loaded.ok && faults.length === 0) return loaded.value
@@ -169,7 +169,6 @@ async function checkSettings(
 }
 
 async function requireNew(home: string, config: string): Promise<void> {
-  const { isAgentHome } = await import('@myelin/node')
   if (isAgentHome(home)) {
     const up = `myelin up${home === homeByDefault ? '' : ` --home ${shellWord(home)}`}`
     const mend = `start it with "${up}", or name another folder with --home`

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { agentOptions, CliError, defineCommand, numberOption } from '@myelin/command'
 import type { ControlStatus } from '@myelin/node'
+import { connectControl } from '@myelin/node'
 import { type AgentSettings, backgroundLogName, loadAgentSettings } from '../agent/agent-home.ts'
 import { LogReader } from '../running/log-reader.ts'
 
@@ -68,7 +69,6 @@ async function logFileOf(
 }
 
 async function statusIn(home: string): Promise<ControlStatus> {
-  const { connectControl } = await import('@myelin/node')
   await using control = await connectControl(home)
   return await control.call('status', {}, { signal: AbortSignal.timeout(answerMs) })
 }

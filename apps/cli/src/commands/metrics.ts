@@ -1,8 +1,7 @@
 // myelin metrics: shows the metrics of the running agent.
 
 import { agentOptions, defineCommand } from '@myelin/command'
-import { openDaemonControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { ControlMethods } from '@myelin/node'
 
 export const metrics = defineCommand({
   name: 'metrics',
@@ -18,9 +17,8 @@ export const metrics = defineCommand({
     ...agentOptions,
   },
   examples: ['myelin metrics', 'myelin metrics --json', 'myelin metrics --openmetrics'],
-  run: async ({ options, environment, output, signal }) => {
-    const settings = await loadAgentSettings({ options, environment })
-    await using control = await openDaemonControl(settings)
+  run: async ({ options, host, output, signal }) => {
+    await using control = await host.openDaemon<ControlMethods>(options)
     const { families, text } = await control.call('metrics', {}, signal)
     output.result({ families }, function* () {
       if (options.openmetrics) {

@@ -2,8 +2,8 @@
 
 import { agentOptions, defineCommand, usageError } from '@myelin/command'
 import { answerMs } from '@myelin/feature'
-import { type AgentControl, openDaemonControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { ControlMethods } from '@myelin/node'
+import type { AgentControl } from '../agent/command-calls.ts'
 import { pingPeer } from '../agent/peer-hearing.ts'
 import { type ListedPeer, peerTable } from '../agent/peer-table.ts'
 import { watchPeers } from '../agent/peer-watch.ts'
@@ -28,11 +28,10 @@ export const peers = defineCommand({
     ...agentOptions,
   },
   examples: ['myelin peers', 'myelin peers --watch', 'myelin peers --ping --json'],
-  run: async ({ options, environment, output, signal }) => {
+  run: async ({ options, host, output, signal }) => {
     if (options.ping && options.watch)
       throw usageError('--ping and --watch cannot be combined; give one of them')
-    const settings = await loadAgentSettings({ options, environment })
-    await using control = await openDaemonControl(settings)
+    await using control = await host.openDaemon<ControlMethods>(options)
     if (options.watch) {
       await watchPeers({ control, output, signal })
       return 0

@@ -18,8 +18,8 @@ import type { PathOptions } from '@myelin/fabric'
 import type { ControlMethods } from '@myelin/node'
 import type { CliHost } from '../host.ts'
 import { roomOnStdout } from '../messages/heard-message.ts'
+import { openSender } from '../messages/open-sender.ts'
 import { answerDetails, printAnswer } from '../messages/print-answer.ts'
-import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
 
 const define: DefineCommand<CliHost> = defineCommand
 
@@ -74,13 +74,14 @@ export const request = define({
       const params = { to, type, payload, isCustom, show, timeoutMs }
       return await print(daemon.follow('request-anonymously', params, signal), to, output)
     }
-    const settings = await loadSenderSettings({ options, environment })
-    const { messageBytesMax } = settings.configuration.limits
-    const limits = { isCustom: options.custom, messageBytesMax }
-    const payload = await readPayload(type, operands.payload, limits)
     const about = { request: { options, environment }, to, output, signal }
-    await using control = await openSenderControl(settings, about)
-    const message = { to, type, payload, isCustom: options.custom }
+    const sender = await openSender(about, {
+      type,
+      written: operands.payload,
+      isCustom: options.custom,
+    })
+    await using control = sender.control
+    const message = { to, type, payload: sender.payload, isCustom: options.custom }
     // The daemon checks the path.
     const path = options.path as PathOptions['path']
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(path && { path }) }

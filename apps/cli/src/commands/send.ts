@@ -10,15 +10,14 @@ import {
   payloadDetails,
   printable,
   readableNames,
-  readPayload,
   StopRequest,
   timeoutOf,
   timeoutOption,
   usageError,
 } from '@myelin/command'
 import { parseAgentId } from '@myelin/identity'
-import type { AgentControl } from '../agent/agent-control.ts'
-import { loadSenderSettings, openSenderControl } from '../messages/sender-control.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
+import { openSender } from '../messages/open-sender.ts'
 
 const kept = 'the mail is stored and leaves when the peer can be reached (see "myelin outbox")'
 
@@ -94,13 +93,10 @@ export const send = defineCommand({
     const { type, written } = contentOf(operands, options.custom)
     const delivery = deliveryOption(options.delivery)
     const mail = mailOptions(options)
-    const settings = await loadSenderSettings({ options, environment })
-    const { messageBytesMax } = settings.configuration.limits
-    const limits = { isCustom: options.custom, messageBytesMax }
-    const payload = await readPayload(type, written, limits)
     const about = { request: { options, environment }, to, output, signal }
-    await using control = await openSenderControl(settings, about)
-    const message = { to, type, payload, isCustom: options.custom }
+    const sender = await openSender(about, { type, written, isCustom: options.custom })
+    await using control = sender.control
+    const message = { to, type, payload: sender.payload, isCustom: options.custom }
     const params = { ...message, ...(timeoutMs && { timeoutMs }), ...(delivery && { delivery }) }
     const way = options.path === 'circuit' ? ({ path: 'circuit' } as const) : {}
     const sending = control.call('send', { ...params, ...way, ...mail }, signal)

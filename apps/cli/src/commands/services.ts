@@ -1,9 +1,7 @@
 // myelin services: lists which agents serve which topics and handle which message types.
 
 import { agentOptions, defineCommand, printable, timeoutOf, timeoutOption } from '@myelin/command'
-import type { Services } from '@myelin/node'
-import { openDaemonControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { ControlMethods, Services } from '@myelin/node'
 
 export const services = defineCommand({
   name: 'services',
@@ -27,11 +25,10 @@ export const services = defineCommand({
     ...agentOptions,
   },
   examples: ['myelin services', 'myelin services --topic workers --json'],
-  run: async ({ options, environment, output, signal }) => {
+  run: async ({ options, host, output, signal }) => {
     const { type, topic } = options
     const params = { type, topic, timeoutMs: timeoutOf(options) }
-    const settings = await loadAgentSettings({ options, environment })
-    await using control = await openDaemonControl(settings)
+    await using control = await host.openDaemon<ControlMethods>(options)
     const found = await output.waiting(
       control.call('services', params, signal),
       'asking the agents',

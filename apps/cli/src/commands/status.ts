@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { ownVersion, redactAddresses } from '@myelin/base'
 import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
 import type { ControlStatus } from '@myelin/node'
+import { spanText } from '@myelin/node'
 import { choiceLines, choiceOf } from '../agent/agent-choice.ts'
 import { loadAgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from '../doctor/agent-report.ts'
@@ -28,7 +29,6 @@ export const status = defineCommand({
   examples: ['myelin status', 'myelin status --home ./alice --json'],
   run: async ({ options, environment, output }) => {
     const settings = await loadAgentSettings({ options, environment })
-    const { spanText } = await import('@myelin/node')
     const { presence, finding, status: told, lines: health } = await askAgent(settings)
     // People paste this screen into reports, and monitors store it.
     const found = told && { ...told, addresses: told.addresses.map(redactAddresses) }

@@ -2,6 +2,7 @@
 
 import { agentOptions, defineCommand, showValue } from '@myelin/command'
 import type { Publication } from '@myelin/fabric'
+import { knownName } from '@myelin/node'
 import { daemonOptions } from '../agent/agent-daemon.ts'
 import { runListener } from '../messages/agent-listener.ts'
 import { printGap, printPublication } from '../messages/heard-message.ts'
@@ -23,7 +24,6 @@ export const subscribe = defineCommand({
   run: async (context) => {
     const { operands, output, signal } = context
     const { topic } = operands
-    const { knownName } = await import('@myelin/node')
     await runListener(context, {
       next: async (control, waitMs) => {
         const next = await control.call('hear', { topic, waitMs, gaps: true }, signal)

@@ -4,9 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { describeError } from '@myelin/base'
 import { agentOptions, CliError, defineCommand, printable, printableReason } from '@myelin/command'
 import { shortAgentId } from '@myelin/identity'
-import type { Topology } from '@myelin/node'
-import { openDaemonControl } from '../agent/agent-control.ts'
-import { loadAgentSettings } from '../agent/agent-home.ts'
+import type { ControlMethods, Topology } from '@myelin/node'
 import { layout } from '../topology/layout.ts'
 import { type SvgNode, svgGraph } from '../topology/svg-graph.ts'
 import { drawGraph } from '../topology/terminal-graph.ts'
@@ -30,9 +28,8 @@ export const topology = defineCommand({
     ...agentOptions,
   },
   examples: ['myelin topology', 'myelin topology --svg mesh.svg'],
-  run: async ({ options, environment, output, signal }) => {
-    const settings = await loadAgentSettings({ options, environment })
-    await using control = await openDaemonControl(settings)
+  run: async ({ options, host, output, signal }) => {
+    await using control = await host.openDaemon<ControlMethods>(options)
     const found = await control.call('topology', {}, signal)
     const { nodes, links } = graphOf(found)
     if (options.svg !== undefined) await save(options.svg, svgGraph(nodes, links))

@@ -1,7 +1,7 @@
 // The names that a script of a shell asks the agent for, by the word after `myelin completion`.
 
 import { builtInFeatures } from '@myelin/agent/features'
-import type { AgentControl } from '../agent/agent-control.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
 
 interface NameList {
   readonly placeholders: readonly string[]

@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import type { HomeSources } from '@myelin/agent/requirements'
+import { homeSources, mergeConfiguration, settingAt } from '@myelin/agent/requirements'
 import { redactValue } from '@myelin/base'
 import { CliError, usageError } from '@myelin/command'
 import type {
@@ -11,10 +12,9 @@ import type {
   LoadedConfiguration,
   Origin,
 } from '@myelin/node'
+import { describeFault, isAgentHome, loadConfiguration, readConfigurationFile } from '@myelin/node'
+import { fileByDefault } from './default-file.ts'
 import { findForeignFiles } from './foreign-files.ts'
-
-/** The file that is read if none is named and it exists. */
-export const fileByDefault = 'myelin.toml'
 
 export interface ConfigurationRequest {
   readonly options: { readonly config: readonly string[]; readonly set: readonly string[] }
@@ -50,8 +50,6 @@ export function isGiven({ origins }: EffectiveConfiguration, path: string): bool
 export async function loadEffectiveConfiguration(
   request: ConfigurationRequest,
 ): Promise<EffectiveConfiguration> {
-  const { loadConfiguration } = await import('@myelin/node')
-  const { homeSources } = await import('@myelin/agent/requirements')
   const { options, environment } = request
   const { files, faults } = await readFiles(
     filesToRead(options.config, environment, request.ignoresFolder),
@@ -83,8 +81,6 @@ export function requireEarlierFiles(missing: HomeSources['missing'] = []): void 
 
 /** The setting `home`. The others may be valid only together with those of that home. */
 export async function configuredHome(request: ConfigurationRequest): Promise<string | undefined> {
-  const { isAgentHome } = await import('@myelin/node')
-  const { mergeConfiguration } = await import('@myelin/agent/requirements')
   const { options, environment, ignoresFolder } = request
   const read = await readFiles(filesToRead(options.config, environment, ignoresFolder))
   const flags = { ...request.flags, ...parseSettings(options.set) }
@@ -98,10 +94,8 @@ export async function readListSetting(
   path: string,
   written: readonly string[],
 ): Promise<readonly string[]> {
-  const { loadConfiguration } = await import('@myelin/node')
   const loaded = loadConfiguration({ flags: { [path]: written } })
   if (!loaded.ok) throw await configurationError(loaded.faults, 'the command line')
-  const { settingAt } = await import('@myelin/agent/requirements')
   return settingAt(loaded.value, path) as readonly string[]
 }
 
@@ -110,7 +104,6 @@ export async function readFiles(paths: readonly string[]): Promise<{
   readonly files: readonly ConfigurationFile[]
   readonly faults: readonly ConfigurationFault[]
 }> {
-  const { readConfigurationFile } = await import('@myelin/node')
   const results = await Promise.all(paths.map((path) => readConfigurationFile(path)))
   return {
     files: results.flatMap((result) => (result.ok ? [result.value] : [])),
@@ -123,7 +116,6 @@ export async function configurationError(
   faults: readonly ConfigurationFault[],
   what = 'the configuration',
 ): Promise<CliError> {
-  const { describeFault } = await import('@myelin/node')
   const count = faults.length === 1 ? 'one error' : `${faults.length} errors`
   const lines = faults.map((fault) => `  ${describeFault(fault)}`)
   const uid = faults.find(({ ownerUid }) => ownerUid !== undefined)?.ownerUid

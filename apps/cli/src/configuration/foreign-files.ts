@@ -2,7 +2,9 @@
 // trusts. They are accepted only if no user except this one and root can write them. The
 // configuration file itself is checked where it is read.
 
+import { isOwnHome, recordPath } from '@myelin/agent/requirements'
 import type { Configuration, ConfigurationFault, Origin } from '@myelin/node'
+import { foreignWriterOf } from '@myelin/transport'
 
 /** The default home, which is found rather than named. */
 const homeByDefault = '.myelin'
@@ -27,8 +29,6 @@ export async function findForeignFiles(loaded: {
   readonly value: Configuration
   readonly origins: ReadonlyMap<string, Origin>
 }): Promise<readonly ConfigurationFault[]> {
-  const { foreignWriterOf } = await import('@myelin/transport')
-  const { isOwnHome, recordPath } = await import('@myelin/agent/requirements')
   const faults = Object.entries(fileSettings).map(async ([path, fileOf]) => {
     // Root also works on the home of a service, whose user owns the files that the home remembers.
     const isRemembered = loaded.origins.get(path)?.name === recordPath(loaded.value.home ?? '')

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { describeError, shellWord } from '@myelin/base'
 import type { NatReport } from '@myelin/nat'
 import type { ControlStatus } from '@myelin/node'
+import { connectControl } from '@myelin/node'
+import { foreignWriterOf } from '@myelin/transport'
 import type { AgentSettings } from '../agent/agent-home.ts'
 import { askAgent } from './agent-report.ts'
 import { examineFileSystem } from './file-system.ts'
@@ -94,7 +96,6 @@ async function examineFolder(home: string, files: readonly HomeFile[]): Promise<
     const says = `you have no access to ${home} (${describeError(error)})`
     return { about, state: 'fault', says, mend: `sudo chown -R "$(id -un)" ${shellWord(home)}` }
   }
-  const { foreignWriterOf } = await import('@myelin/transport')
   const writer = await foreignWriterOf(home).catch(() => undefined)
   if (writer !== undefined)
     return { about, state: 'fault', says: `${home} ${writer.problem}`, mend: writer.mend }
@@ -112,7 +113,6 @@ async function examineFolder(home: string, files: readonly HomeFile[]): Promise<
 }
 
 async function natOf(home: string): Promise<NatReport | undefined> {
-  const { connectControl } = await import('@myelin/node')
   await using control = await connectControl(home)
   return (await control.call('nat', {}, { signal: AbortSignal.timeout(natMs) })).nat
 }

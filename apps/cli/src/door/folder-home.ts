@@ -2,11 +2,11 @@
 
 import { join, resolve } from 'node:path'
 import { homeByDefault } from '@myelin/command'
-import { fileByDefault } from '../configuration/configuration.ts'
+import { isAgentHome } from '@myelin/node'
+import { fileByDefault } from '../configuration/default-file.ts'
 
 /** The home that `myelin up` would use in that folder, or else `named` itself. */
 export async function homeInFolder(named: string): Promise<string> {
-  const { isAgentHome } = await import('@myelin/node')
   const { HomeRequirements, homeOfFile, readPlaced } = await import('@myelin/agent/requirements')
   if (isAgentHome(named)) return named
   const folder = resolve(named)

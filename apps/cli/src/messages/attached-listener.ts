@@ -3,8 +3,9 @@
 import { base64urlDecode, emptyBytes, MyelinError } from '@myelin/base'
 import { type Output, printable, type ShownPayload, showPayload } from '@myelin/command'
 import type { ControlHeard } from '@myelin/node'
-import { type AgentControl, openDaemonControl } from '../agent/agent-control.ts'
+import { openDaemonControl } from '../agent/agent-control.ts'
 import type { AgentSettings } from '../agent/agent-home.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
 import { roomOnStdout } from './heard-message.ts'
 
 /** How long one call to the daemon waits for a message. */

@@ -4,18 +4,15 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CliError, type Output, printable } from '@myelin/command'
 import type { NodeAgent } from '@myelin/node'
-import {
-  type AgentControl,
-  openAgentControl,
-  openCallerControl,
-  openHome,
-} from '../agent/agent-control.ts'
+import { runningUserHome } from '@myelin/node'
+import { openAgentControl, openCallerControl, openHome } from '../agent/agent-control.ts'
 import {
   type AgentRequest,
   type AgentSettings,
   loadAgentSettings,
   withOwnMesh,
 } from '../agent/agent-home.ts'
+import type { AgentControl } from '../agent/command-calls.ts'
 import { createFirstAgent } from '../agent/first-agent.ts'
 import { meaningLine } from '../agent/machine-agent.ts'
 import { loadMeshSettings } from '../agent/mesh-agent.ts'
@@ -26,7 +23,7 @@ const findingMs = 15_000
 const turnMs = 10_000
 const lookMs = 300
 
-interface Sending {
+export interface Sending {
   readonly request: AgentRequest
   /** A name, an agent id or an address. */
   readonly to: string
@@ -45,7 +42,6 @@ export async function openSenderControl(
   sending: Sending,
 ): Promise<AgentControl> {
   if (settings.isFound !== true) return await openCallerControl(settings)
-  const { runningUserHome } = await import('@myelin/node')
   let home = await runningUserHome()
   const stopped = home === undefined ? await openStopped(settings, sending) : undefined
   if (stopped !== undefined) return stopped

@@ -1,6 +1,7 @@
 // myelin config check: checks configuration files and lists all errors at once.
 
 import { defineCommand, usageError } from '@myelin/command'
+import { loadConfiguration } from '@myelin/node'
 import { configurationError, filesToRead, readFiles } from '../../configuration/configuration.ts'
 import { findUnusableAddresses } from '../../configuration/unusable-addresses.ts'
 
@@ -19,7 +20,6 @@ export const configCheck = defineCommand({
   },
   examples: ['myelin config check', 'myelin config check myelin.toml'],
   run: async ({ operands, environment, output }) => {
-    const { loadConfiguration } = await import('@myelin/node')
     const paths = filesToRead(operands.file, environment)
     if (paths.length === 0)
       throw usageError(

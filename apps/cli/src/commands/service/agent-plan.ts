@@ -4,6 +4,7 @@ import { realpathSync, statSync } from 'node:fs'
 import { isAbsolute, join } from 'node:path'
 import { hasReason, ownVersion, redactAddresses } from '@myelin/base'
 import { CliError, cacheFolderOf, lastingProgram, linkedPath, type Output } from '@myelin/command'
+import { userAgents } from '@myelin/node'
 import {
   type AgentRequest,
   type AgentSettings,
@@ -62,7 +63,6 @@ export async function planOf(
   service: Service,
   request: PlanRequest,
 ): Promise<ServicePlan> {
-  const { userAgents } = await import('@myelin/node')
   const { log, shutdown } = settings.configuration
   const { environment } = request
   const home = realpathSync(settings.home)

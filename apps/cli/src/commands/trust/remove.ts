@@ -2,6 +2,7 @@
 
 import { agentOptions, defineCommand, printable, printableReason } from '@myelin/command'
 import type { ControlMethods } from '@myelin/node'
+import { userAgents } from '@myelin/node'
 import { openTrustControl } from '../../agent/agent-control.ts'
 import { loadAgentSettings } from '../../agent/agent-home.ts'
 
@@ -39,7 +40,6 @@ export const trustRemove = defineCommand({
         ({ kind, reason }) => `it may still be in a ${kind}: ${printableReason(reason)}`,
       ),
     ])
-    const { userAgents } = await import('@myelin/node')
     if (settings.isFound === true && userAgents().length > 1)
       output.note('this concerns one agent of this machine; "myelin status" names the others')
     if (isConfigured) {
