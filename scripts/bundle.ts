@@ -7,9 +7,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { type OutputChunk, type OutputOptions, type Plugin, rolldown } from 'rolldown'
-import { mainModuleOf } from './api/entry-points.ts'
 import { layWebModules } from './bundle-browser.ts'
+import { lazyBuiltins } from './bundle-builtins.ts'
 import { bundlePage } from './bundle-page.ts'
+import { mainEntries, startFiles } from './bundle-starts.ts'
 import { BundleMaps } from './coverage/bundle-maps.ts'
 import { commandThreads, embeddedThreads, modulesByName, threads } from './release/contents.ts'
 
@@ -48,8 +49,10 @@ const contained = [
   /^@modelcontextprotocol\/|^zod\b|^@opentelemetry\/api$/,
   // For web pages, and @noble/curves for dark domains.
   /^@noble\/(?:curves|post-quantum)\b/,
-  // Of its modules, which every start would load, only one function is used.
-  /^@exodus\/bytes\b/,
+  // Every start would load all their modules, and uses a small part.
+  /^@exodus\/bytes\b|^@msgpack\/msgpack$|^@scure\/base$/,
+  // The same holds for multiaddrs, with the packages that they need.
+  /^(?:@multiformats\/multiaddr|@chainsafe\/is-ip|multiformats|uint8-varint|uint8arrays)\b/,
 ]
 
 /** Packages of which ours contains the small part that it uses. */
@@ -79,23 +82,18 @@ export async function bundleEntries(folder: string): Promise<Chunks> {
       moduleName(places.module ?? places.default ?? ''),
       places[condition] ?? '',
     ])
-  // The bundler keeps together what an input exports. Without the modules behind the lists, it splits them by each name's users,
-  // and an agent takes a tenth longer to start.
-  const behind = entries.map(([name, list = '']) => [
-    `${name}-internal`,
-    mainModuleOf(join(root, list)),
-  ])
-  const checked = { 'node-version': 'apps/cli/src/node-version.ts' }
+  // What `import 'myelin'` loads, step by step (package.ts).
+  const steps = { 'node-version': 'apps/cli/src/node-version.ts', ...mainEntries }
   const input = {
-    ...Object.fromEntries([...entries, ...behind]),
+    ...Object.fromEntries(entries),
     main,
-    ...checked,
+    ...steps,
     ...modulesByName,
     ...threads,
   }
   const isOutside = (name: string) => !isContained(name)
   const virtualModules = await threadCodeModules(folder)
-  return await bundle(input, { folder, isOutside, virtualModules })
+  return await bundle(input, { folder, isOutside, virtualModules, joinsStarts: true })
 }
 
 /** For each embedded thread, a module that exports its code as text. `folder` takes temporary files. */
@@ -146,6 +144,8 @@ export interface BundleOptions {
   readonly cwd?: string
   /** By the path of a module, the code that stands in for it. */
   readonly virtualModules?: ReadonlyMap<string, string>
+  /** Whether common starts get few files, and modules of Node.js load at their first use. */
+  readonly joinsStarts?: boolean
   readonly plugins?: readonly Plugin[]
   readonly output?: OutputOptions
 }
@@ -170,32 +170,51 @@ async function layPage(folder: string): Promise<readonly string[]> {
 
 export async function write(
   input: Readonly<Record<string, string>>,
-  { folder, isOutside, cwd = root, virtualModules, plugins = [], output = {} }: BundleOptions,
+  {
+    folder,
+    isOutside,
+    cwd = root,
+    virtualModules,
+    joinsStarts,
+    plugins = [],
+    output = {},
+  }: BundleOptions,
 ): Promise<Chunks> {
   // A minifier merges branches, and a plugin may change a source, so their maps could credit lines that never ran.
   const maps = output.minify || plugins.length > 0 ? undefined : BundleMaps.ofEnvironment()
   await using build = await rolldown({
     input,
     cwd,
-    plugins: [...plugins, virtualModules && virtualPlugin(virtualModules)],
+    plugins: [
+      ...plugins,
+      joinsStarts && lazyBuiltins,
+      virtualModules && virtualPlugin(virtualModules),
+    ],
     platform: 'node',
     resolve: {
       conditionNames: [condition, 'import', 'node'],
+      ...(joinsStarts && { mainFields: ['module', 'main'] }),
       // Its entry for Node.js hides its imports from a bundler.
       alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     },
-    external: (name) => !/^(?:[./#]|@myelin\/|[A-Z]:)/.test(name) && isOutside(name),
+    external: (name) =>
+      !/^(?:[./#\0]|@myelin\/|[A-Z]:)/.test(name) &&
+      !(joinsStarts && name.startsWith('node:')) &&
+      isOutside(name),
+    ...(joinsStarts && { preserveEntrySignatures: 'allow-extension' }),
     // Commands load late what others load at once.
     checks: { ineffectiveDynamicImport: false },
   })
   const written = await build.write({
+    ...(joinsStarts && { codeSplitting: await startFiles(build) }),
     dir: folder,
     keepNames: true,
     sourcemap: maps === undefined ? false : 'hidden',
     // They stand in the declarations, and Node would keep them in memory.
     comments: { legal: true, annotation: true, jsdoc: false },
     entryFileNames: '[name].mjs',
-    chunkFileNames: ({ moduleIds }) => `${placeOf(moduleIds.at(-1) ?? '')}-[hash].mjs`,
+    chunkFileNames: ({ name, moduleIds }) =>
+      `${name.startsWith('start-') ? name : placeOf(moduleIds.at(-1) ?? '')}-[hash].mjs`,
     ...output,
   })
   const chunks = written.output.filter((file) => file.type === 'chunk')

@@ -24,7 +24,7 @@ const program = `
   import { registerHooks } from 'node:module'
   const urls = []
   registerHooks({ load: (url, context, next) => (urls.push(url), next(url, context)) })
-  const { createAgent } = await import(${JSON.stringify(pathToFileURL(join(folder, 'node.mjs')))})
+  const { createAgent } = await import(${JSON.stringify(pathToFileURL(join(folder, 'create-agent.mjs')))})
   await (await createAgent({ name: 'plain', listen: ['/ip4/127.0.0.1/tcp/0'] })).close()
   console.log(JSON.stringify(urls.filter((url) => url.startsWith('file:'))))`
 

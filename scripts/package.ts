@@ -123,15 +123,37 @@ function layTypes(
   return text
 }
 
-/** What `import 'myelin'` loads: the check of the runtime comes first, as on an old Node the other modules do not link. */
+/**
+ * What `import 'myelin'` loads: the check of the runtime comes first, as on an old Node the other modules do not link. The code
+ * behind a function loads at its first call, so a program that attaches loads no agent. Bundlers get `node.mjs` instead.
+ */
 async function layEntry(): Promise<void> {
-  const names = Object.keys(await import(pathToFileURL(join(target, 'node.mjs')).href))
+  const load = (name: string): Promise<object> =>
+    import(pathToFileURL(join(target, `${name}.mjs`)).href)
+  const [all, values] = [await load('node'), await load('values')]
+  const files: Readonly<Record<string, string>> = {
+    attachAgent: 'attach-agent',
+    createAgent: 'create-agent',
+  }
+  const names = Object.keys(all).filter((name) => name in values)
+  const lazy = Object.entries(all).filter(([name]) => !names.includes(name))
+  for (const [name, value] of lazy)
+    assert.match(
+      String(value),
+      /^(?:async )?function/,
+      `${name} belongs in runtime/api/src/values.ts`,
+    )
   const lines = [
     `import { createRequire } from 'node:module'`,
     `import { runtimeFault } from './node-version.mjs'`,
     `const fault = runtimeFault(process.versions)`,
     `if (fault !== undefined) throw new Error(\`myelin: \${fault}\`)`,
-    `export const { ${names.join(', ')} } = createRequire(import.meta.url)('./node.mjs')`,
+    `const require = createRequire(import.meta.url)`,
+    `export const { ${names.join(', ')} } = require('./values.mjs')`,
+    ...lazy.map(
+      ([name]) =>
+        `export function ${name}(...given) { return require('./${files[name] ?? 'node'}.mjs').${name}(...given) }`,
+    ),
   ]
   writeFileSync(join(target, 'index.mjs'), `${lines.join('\n')}\n`)
   // The compiler can write an inferred type into a program's declarations only if it has loaded an entry point with that name.

@@ -15,7 +15,7 @@ const folder = resolve(import.meta.dirname, '../../dist/bench')
 const idleMs = 2_000
 
 const agentProgram = `
-import { createAgent } from '${folder}/node.mjs'
+import { createAgent } from '${folder}/create-agent.mjs'
 const agent = await createAgent({ name: 'idle', listen: ['/ip4/127.0.0.1/tcp/0'] })
 console.log('ready')
 `

@@ -12,17 +12,14 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { test } from 'node:test'
 import { optionalParts } from '@myelin/base/optional'
+import { isContained } from '../../../scripts/bundle.ts'
 import { addCommandFor } from '../src/install/package-manager.ts'
 import { withBundled } from '../src/sbom/bundled.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
 
 test('users get exactly the tested MessagePack, because a patch of it refuses ordinary keys', () => {
-  const versionIn = (folder: string) =>
-    JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')).dependencies[
-      '@msgpack/msgpack'
-    ]
-  assert.equal(versionIn('.'), versionIn('packages/wire'))
+  assert.ok(isContained('@msgpack/msgpack'))
 })
 
 test('the optional parts have every optional package from its tested version on, and no other', () => {
