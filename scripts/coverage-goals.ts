@@ -50,7 +50,7 @@ export const networkModules: Readonly<Record<string, NetworkModule>> = {
   },
   nat: {
     sources: 'features/nat/src',
-    tests: ['packages/fabric/test/{hole-*,punch,port-control}.test.ts'],
+    tests: ['features/nat/test/{hole-*,punch,port-control}.test.ts'],
   },
 }
 

@@ -103,7 +103,7 @@ export class Inputs {
     )
   }
 
-  /** With the optional packages that it depends on. The search stops at the core, since `node` depends on all of them. */
+  /** With the optional packages that it depends on. The search stops at the core, since `agent` depends on all of them. */
   #addPackage(areas: Set<Area>, folder: string): void {
     if (areas.has(folder) || !featureNames.has(folder)) return
     areas.add(folder)
