@@ -151,7 +151,7 @@ export function findAmong(
   return undefined
 }
 
-/** A command that was told to stop has not failed, but it has not finished either, so it ends with 1. */
+/** A command that was asked to stop has not failed, but it has not finished either, so it ends with 1. */
 function stoppable(command: Command<CliHost>): Command<CliHost> {
   return {
     ...command,

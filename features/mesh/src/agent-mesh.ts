@@ -24,7 +24,7 @@ export interface AgentMesh {
   readonly isBounded: boolean
   /**
    * All known members except this agent. Members that have failed or left are listed for a day. A
-   * bounded view lists only those that this agent has heard lately.
+   * bounded view lists only those that have answered lately.
    */
   members(): Member[]
   member(agent: AgentId): Member | undefined

@@ -43,8 +43,8 @@ export function checkUnixPath(bound: string, path: string, platform: NodeJS.Plat
   const bytes = Buffer.byteLength(shortUnixPath(bound, platform))
   if (max === undefined || bytes <= max) return
   const problem = `the socket path ${path} is ${bytes - max} bytes too long for this system`
-  const mend = `choose a shorter folder, or run this in ${shellWord(dirname(path))}`
-  throw new TransportError('TRANSPORT_ADDRESS', `${problem}; ${mend}`, { kind: 'usage' })
+  const hint = `choose a shorter folder, or run this in ${shellWord(dirname(path))}`
+  throw new TransportError('TRANSPORT_ADDRESS', `${problem}; ${hint}`, { kind: 'usage' })
 }
 
 /**
