@@ -125,7 +125,7 @@ export const troubles: Readonly<Record<string, Trouble>> = {
   },
   'dead-letters': {
     line: { about: 'mail', check: 'dead-letters' },
-    advice: /--retry.*myelin dead-letters/,
+    advice: /^retry or delete.*myelin dead-letters$/,
     prepare: async (scene) => {
       const [ann, bob] = await scene.swarm(['ann', 'bob'])
       return {
