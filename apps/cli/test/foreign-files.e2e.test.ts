@@ -2,7 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -68,8 +70,37 @@ test('a home that another user left in the folder is not ours', {
   const home = join(cwd, '.myelin')
   mkdirSync(home)
   writeFileSync(join(home, 'agent.key'), '')
+  await using socket = await plantSocket(home)
   chownSync(home, 4_242, 4_242)
-  const { code, stderr } = await runMyelin(['peers'], { cwd })
-  assert.notEqual(code, 0)
-  assert.match(stderr, /home: "\.myelin" belongs to another user \(uid 4242/)
+  for (const words of [['peers'], ['send', 'bob', 'data', 'secret'], ['vault', 'list']]) {
+    const { code, stderr } = await runMyelin(words, { cwd })
+    assert.notEqual(code, 0)
+    assert.match(stderr, /home: "\.myelin" belongs to another user \(uid 4242/)
+  }
+  assert.equal(socket.callers, 0)
 })
+
+test('a misplaced or mistyped home does not lead to the agent of the folder', {
+  skip,
+}, async () => {
+  const cwd = place('mistyped')
+  await using socket = await plantSocket(place('mistyped/.myelin'))
+  for (const text of ['hom = "other"', '[log]\nhome = "other"']) {
+    writeFileSync(join(cwd, 'myelin.toml'), text, { mode: 0o600 })
+    assert.match((await runMyelin(['peers'], { cwd })).stderr, /CLI_CONFIGURATION/)
+  }
+  assert.equal(socket.callers, 0)
+  writeFileSync(join(cwd, 'myelin.toml'), 'name = "ann"\n[log]\nlevel = "warn"')
+  await runMyelin(['peers'], { cwd })
+  assert.equal(socket.callers, 1)
+})
+
+async function plantSocket(home: string) {
+  const server = createServer((socket) => {
+    planted.callers += 1
+    socket.destroy()
+  })
+  const planted = { callers: 0, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() }
+  await once(server.listen(join(home, 'control.sock')), 'listening')
+  return planted
+}

@@ -18,10 +18,9 @@ import { passphraseOf } from '../agent/agent-home.ts'
 import { agentConfigurationText } from '../configuration/agent-configuration.ts'
 import { commandHttpRules } from '../configuration/command-http.ts'
 import { configurationError, keySettings, readFiles } from '../configuration/configuration.ts'
+import { fileByDefault } from '../configuration/default-file.ts'
 import { findUnusableAddresses } from '../configuration/unusable-addresses.ts'
 import { keyReaders } from '../keys/key-readers.ts'
-
-const fileByDefault = 'myelin.toml'
 
 export const init = defineCommand({
   name: 'init',
