@@ -60,7 +60,7 @@ async function layPackage(): Promise<void> {
     for (const [, name] of text.replace(/\/\*\*[\s\S]*?\*\//g, '').matchAll(relativeImport))
       reached.add(posix.join(posix.dirname(path), `${name}.d.ts`))
   }
-  await layEntry()
+  await layEntry(own.version)
   for (const { types } of Object.values(own.exports))
     writeFileSync(types, typeHeader + readFileSync(types, 'utf8'))
   layManifest(workspaces)
@@ -127,13 +127,20 @@ function layTypes(
  * What `import 'myelin'` loads: the check of the runtime comes first, as on an old Node the other modules do not link. The code
  * behind a function loads at its first call, so a program that attaches loads no agent. Bundlers get `node.mjs` instead.
  */
-async function layEntry(): Promise<void> {
+async function layEntry(version: string): Promise<void> {
   const load = (name: string): Promise<object> =>
     import(pathToFileURL(join(target, `${name}.mjs`)).href)
   const [all, values] = [await load('node'), await load('values')]
   const files: Readonly<Record<string, string>> = {
     attachAgent: 'attach-agent',
     createAgent: 'create-agent',
+  }
+  // By a name with the version, a program that outlives an upgrade fails at a first call, and mixes no releases.
+  const fileOf = (name: string): string => {
+    const file = files[name] ?? 'node'
+    const pinned = `${file}-${version}.mjs`
+    writeFileSync(join(target, pinned), `export * from './${file}.mjs'\n`)
+    return pinned
   }
   const names = Object.keys(all).filter((name) => name in values)
   const lazy = Object.entries(all).filter(([name]) => !names.includes(name))
@@ -152,7 +159,7 @@ async function layEntry(): Promise<void> {
     `export const { ${names.join(', ')} } = require('./values.mjs')`,
     ...lazy.map(
       ([name]) =>
-        `export function ${name}(...given) { return require('./${files[name] ?? 'node'}.mjs').${name}(...given) }`,
+        `export function ${name}(...given) { return require('./${fileOf(name)}').${name}(...given) }`,
     ),
   ]
   writeFileSync(join(target, 'index.mjs'), `${lines.join('\n')}\n`)
