@@ -64,8 +64,6 @@ export interface MeshParts {
 
 export class RunningMesh implements AgentMesh, AsyncDisposable {
   readonly offer: RelayOffer
-  /** The mesh as features use it, which never reaches the programs of this agent. */
-  readonly plain: AgentMesh = this
   readonly #parts: MeshParts
   readonly #listeners = new Set<(event: MembershipEvent) => void>()
   readonly #membership: AnyMembership

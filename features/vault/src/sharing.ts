@@ -214,7 +214,6 @@ export class Sharing {
     return { ...whole, keys: [keyMark(epoch, key)], epoch, excludes }
   }
 
-  /** Whether changes of the agent that this copy lacks would count no more. */
   /** Whether an agent gets its first right to a copy. Nothing may hold up the change of a member's rights. */
   #needsOffer(agent: AgentId, rules: readonly VaultRule[]): boolean {
     const { permissions, signer } = this.#parts
@@ -224,6 +223,7 @@ export class Sharing {
     return !isMember && rules.some(isForCopy)
   }
 
+  /** Whether changes of the agent that this copy lacks would count no more. */
   #endsWork(agent: AgentId, rules: readonly VaultRule[]): boolean {
     const { permissions } = this.#parts
     if (permissions.isOwner(agent)) return !isOwning({ rules })

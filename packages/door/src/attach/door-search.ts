@@ -3,14 +3,13 @@
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { basename, dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { sleep } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import { NodeError } from '@myelin/feature'
 import { dialSocket } from '@myelin/transport'
-import { socketPath } from '@myelin/transport/socket-path'
-import { doorPath } from '../protocol/door-address.ts'
+import { doorPath, doorSocket } from '../protocol/door-address.ts'
 import type { AttachOptions } from './attached-agent.ts'
 import { DoorLink } from './door-link.ts'
 
@@ -56,7 +55,7 @@ export async function greetAt(
 ): Promise<Greeted | undefined> {
   let link: DoorLink | undefined
   try {
-    link = new DoorLink(await dialSocket(socketPath(dirname(path), basename(path))))
+    link = new DoorLink(await dialSocket(doorSocket(path)))
     const greeting: Greeted['greeting'] = JSON.parse(
       `${(await link.greet(signal, { program })).payload}`,
     )

@@ -9,7 +9,11 @@ export function doorPath(home: string): string {
   return join(resolve(home), 'door.sock')
 }
 
-/** The address of a door's socket, however deep its folder lies. It may hold only in this process. */
+/** The path of a door's socket for the system, however deep its folder lies. It may hold only in this process. */
+export function doorSocket(path: string): string {
+  return socketPath(dirname(path), basename(path))
+}
+
 export function doorAddress(path: string): string {
-  return ipcAddress(socketPath(dirname(path), basename(path)))
+  return ipcAddress(doorSocket(path))
 }
