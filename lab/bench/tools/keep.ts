@@ -24,7 +24,7 @@ const jobRows = ['stored steps', 'worker killed', 'cancel until', 'parts of one 
 const performancePage: readonly Selection[] = [
   ...['two-hosts', 'links', 'agents', 'local', 'reach'].map((name) => ({ name })),
   ...jobRows.map((only) => ({ name: 'jobs', only })),
-  ...['consensus', 'vault', 'overhead', 'doors', 'start', 'everyday'].map((name) => ({ name })),
+  ...['consensus', 'vault', 'overhead', 'doors', 'start'].map((name) => ({ name })),
 ]
 const usage = `usage: npm run lab -- bench-keep NAME... [--rounds N] [--only TEXT] [--size N]
        npm run lab -- bench-keep --performance [--rounds N]`
