@@ -152,11 +152,16 @@ export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof Job
   readonly kind: 'job'
   readonly run: number
   readonly isReplay: boolean
+  /** An agent of 0.4.0 sends the second in place of the first. */
+  readonly stepsVersion?: number
+  readonly sharesStacks?: boolean
 }
 
 export type RunNews = { readonly run: number } & (
   | { readonly kind: 'news' }
   | { readonly kind: 'asleep' }
+  /** Only an agent of 0.4.0 sends it. */
+  | { readonly kind: 'changed'; readonly message: string }
   | ({ readonly kind: 'awake' } & Pick<RunningJob, 'attempt' | 'fence' | 'trace'>)
   | ({ readonly kind: 'abort'; readonly code: string; readonly message: string } & ErrorReason)
 )
@@ -187,7 +192,7 @@ export const workerMethods = {
         'Pass 2 if the worker calls `job-step`.',
         optional(whole(stepsVersion, stepsVersion, `${stepsVersion}`)),
       ),
-      /** Attached programs of 0.4.0 pass it, and are refused. */
+      /** Attached programs of 0.4.0 pass it in place of `isExact`. Their handlers have no steps here. */
       replays: internal(option),
     },
     yields: objectOf<WorkNews>(),
