@@ -148,6 +148,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-workers-redis.e2e.test.ts',
     'lab/test/job-workers-nats.e2e.test.ts',
     'lab/test/job-upgrade.e2e.test.ts',
+    'lab/test/attached-upgrade.e2e.test.ts',
     'examples/research-agent/research-agent.e2e.test.ts',
   ],
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/outdated-agent.e2e.test.ts'],

@@ -19,6 +19,8 @@ export interface Door {
   /** Whether earlier runs have stored something in the journal. */
   readonly isReplay: boolean
   replay(): Replay
+  /** Ends the run with a sleep that is over at once. Unlike a handover, that uses up nothing. */
+  giveBack(remark: string): void
   /** Set before the handler throws: the calls whose failures have led to that. */
   failedCalls?: readonly string[] | undefined
   /** Called when the job goes to sleep. The promise says whether the backend has stored that. */
@@ -51,7 +53,12 @@ export class LeasedRun implements HandlerHost {
       this.handler.noteActivity()
       return this.replay()
     }
-    const door = terms.decode && { isReplay: Boolean(host.lease.journal?.length), replay }
+    const giveBack = (remark: string): void => {
+      const sleep = { delayMs: 0, messages: [], children: 0, isRetry: false }
+      this.#host.suspend({ sleep, remark, failure: undefined, isResumable: false })
+    }
+    const isReplay = Boolean(host.lease.journal?.length)
+    const door = terms.decode && { isReplay, replay, giveBack }
     this.#door = door
     const handler = (job: RunningJob) => terms.handler(job, door)
     this.handler = new HandlerRun(door ? { ...terms, handler } : terms, this)

@@ -213,12 +213,18 @@ test('a program that shares its agent names no broker', async () => {
   assert.equal(await attempt(client, calling('job-submit', { ...asked, at: 'alice' })), 'ok')
 })
 
-test('an attached worker of 0.4.0 is refused with a code that it does not fall back from', async () => {
+test('an attached worker of 0.4.0 that comes to a step gives its job back, and is ended', async () => {
   await using world = await openDoorWorld()
-  await assert.rejects(sorting(await world.program()).work({ replays: true }), {
-    code: 'JOB_INPUT',
-    message: /upgrade the package/,
-  })
+  const program = sorting(await world.program())
+  const work = await program.work({ replays: true })
+  const job = await world.host.jobs.submit('q', 'tea', { attempts: 1 })
+  const error = 'job.step needs a newer agent; upgrade it, start it again, and retry the job'
+  await program.call('job-finish', { run: (await work.next()).run, error, isFinal: true })
+  const refusal = { code: 'JOB_INPUT', message: /upgrade the package/ }
+  await assert.rejects(work.next(), refusal)
+  await assert.rejects(program.work({ replays: true }), refusal)
+  world.host.jobs.work('q', ({ attempt }) => attempt)
+  assert.equal(await job.result(), 1)
 })
 
 test('a job is not done if the exact result of its worker is malformed', async () => {

@@ -117,12 +117,6 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
     return { deleted: 1 }
   },
   'job-work': async ({ queue, isExact: __, replays, replayOf, stepsVersion, ...sent }, call) => {
-    // After `NODE_DOOR`, such a program would take jobs, and fail those that have steps.
-    if (replays)
-      throw jobError(
-        'JOB_INPUT',
-        'this worker has Myelin 0.4.0, and its agent a later one; upgrade the package myelin of this program',
-      )
     const { onChangedCode: _changed, legacySteps: _legacy, ...given } = sent
     checkQueue(queue)
     checkOptions('jobs.work', given, programRules)
@@ -134,9 +128,11 @@ const calls: MethodCalls<HandledMethods<typeof jobMethods>, Call> = {
       options: trial ? Trial.options : options,
       leaseMs,
       hasStepsVersion,
+      isStepless: replays === true,
       trial,
     }
-    return await new ProgramWorker(await call.slot.open(), call, terms).open()
+    const values = replays ? exactValues(call.values) : call.values
+    return await new ProgramWorker(await call.slot.open(), { ...call, values }, terms).open()
   },
   'job-yield': async ({ run, parts, step }, call) => {
     const packed = parts.map((_, at) => call.values.packed('parts', at))

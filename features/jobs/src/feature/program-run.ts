@@ -22,6 +22,8 @@ interface RunTerms {
   /** Whether its worker has passed `stepsVersion`. */
   readonly hasStepsVersion: boolean
   sendNews(): void
+  /** Called with the `error` of `job-finish`, before that ends the attempt. */
+  failing(error: string): void
 }
 
 type Ending = { readonly result: unknown } | { readonly error: unknown }
@@ -122,6 +124,7 @@ export class ProgramRun {
     packed: Uint8Array | undefined,
   ): Promise<void> {
     this.#door.failedCalls = failedCalls
+    if (error !== undefined) this.#terms.failing(error)
     try {
       if (error === undefined) this.#ending = { result: this.#orRefuse('result', packed) }
       else this.#ending = { error: programFailure(error, isFinal === true) }

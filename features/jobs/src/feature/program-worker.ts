@@ -1,12 +1,12 @@
 // A worker whose handler is a program at the door, or the command `myelin work`.
 
 import { readReason, type Timer } from '@myelin/base'
-import { type CallBasics, NodeError, perConnection } from '@myelin/feature'
+import { type CallBasics, NodeError, perConnection, reasonOfFault } from '@myelin/feature'
 import type { Lease } from '../backend.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
 import type { Door } from '../leased-run.ts'
-import { drainMsDefault } from '../limits.ts'
+import { drainMsDefault, spanMsMax } from '../limits.ts'
 import type { WorkOptions } from '../options.ts'
 import type { Hold } from '../rpc/records.ts'
 import type { Trial } from '../trial.ts'
@@ -26,6 +26,8 @@ interface Terms {
   readonly options: WorkOptions
   readonly leaseMs: number | undefined
   readonly hasStepsVersion: boolean
+  /** Whether it is an attached worker of 0.4.0, whose handler fails at its first step or wait. */
+  readonly isStepless: boolean
   /** Set if the worker only replays an exported job. */
   readonly trial: Trial | undefined
 }
@@ -33,10 +35,15 @@ interface Terms {
 /** Silence is counted in looks, so a pause of the agent itself is not taken for one of the program. */
 const looksPerLease = 4
 
+const upgradeText =
+  'this worker has Myelin 0.4.0, whose steps and waits need an agent of 0.4.0; upgrade the package myelin of this program'
+
 /** The workers and runs of one connection by their numbers. */
 export const programOf = perConnection(() => ({
   workers: new Map<number, ProgramWorker>(),
   runs: new Map<number, ProgramRun>(),
+  /** The queues whose workers were ended for their steps. Their program starts them again by itself. */
+  outdated: new Set<string>(),
 }))
 
 /** It begins at random, so that a number from before a restart names nothing after it. */
@@ -82,6 +89,7 @@ export class ProgramWorker {
   async open(): Promise<AsyncIterable<WorkNews>> {
     const { signal } = this.#call
     signal.throwIfAborted()
+    if (this.#own.outdated.has(this.#terms.queue)) throw jobError('JOB_INPUT', upgradeText)
     this.#news.push({ kind: 'ready', worker: this.#number })
     this.#own.workers.set(this.#number, this)
     signal.addEventListener('abort', () => void this.#leave())
@@ -149,6 +157,11 @@ export class ProgramWorker {
     const run = new ProgramRun(job, door, {
       hasStepsVersion: this.#terms.hasStepsVersion,
       sendNews: () => this.#say({ kind: 'news', run: number }),
+      failing: (message) => {
+        if (!this.#terms.isStepless || reasonOfFault({ message }).reason !== 'needs_steps') return
+        void this.#retire()
+        door.giveBack(upgradeText)
+      },
     })
     door.onSuspend = ({ wake }, isStored) => {
       this.#wakes.set(from, wake)
@@ -220,6 +233,15 @@ export class ProgramWorker {
   async #close(drainMs: number, terms?: { readonly isFixed: boolean }): Promise<void> {
     const started = await this.#started?.catch(() => undefined)
     await started?.close(drainMs, terms)
+  }
+
+  /** Its other jobs end first, however long they take, because a handover can be the end of a job. */
+  async #retire(): Promise<void> {
+    const { queue } = this.#terms
+    this.#own.outdated.add(queue)
+    this.#isClosing = true
+    await this.#close(spanMsMax)
+    this.#stop({ failure: jobError('JOB_INPUT', upgradeText) })
   }
 
   async #abandon(): Promise<void> {
