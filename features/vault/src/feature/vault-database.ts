@@ -8,6 +8,7 @@ import {
   Database,
   damagedChecksum,
   explain,
+  faultKindOf,
   GroupCommit,
   leaveMark,
   openRepairing,
@@ -377,5 +378,6 @@ function cellOf([name, slot, stamp, place, at]: Row): Cell {
 }
 
 function vaultError(message: string, cause: unknown): NodeError {
-  return new NodeError('NODE_VAULT', `${message}: ${describeError(cause)}`, { cause })
+  const reason = faultKindOf(cause) === 'in-use' ? 'in_use' : undefined
+  return new NodeError('NODE_VAULT', `${message}: ${describeError(cause)}`, { cause, reason })
 }

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describeError, hexEncode, utf8Encode } from '@myelin/base'
+import { describeError, hasReason, hexEncode, utf8Encode } from '@myelin/base'
 import { writeFileAtomic } from '@myelin/base/system'
 import { adviceOn, hasRoom, lockBeside, Reopener } from '@myelin/storage'
 import { MemoryVaultStore } from '../memory-store.ts'
@@ -55,7 +55,8 @@ export class VaultFolder implements VaultCopies {
       } catch (error) {
         // The others can still be used.
         const reason = describeError(error)
-        failures.set(id, { id, name, reason, advice: adviceOn(error) })
+        const isInUse = hasReason(error, 'in_use')
+        failures.set(id, { id, name, reason, advice: adviceOn(error), isInUse })
         if (this.failures.get(id)?.reason !== reason)
           logger.log('error', 'vault-unavailable', { vault: id, file: this.#pathOf(id), reason })
       }

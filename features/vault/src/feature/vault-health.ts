@@ -15,9 +15,9 @@ const staleMs = 86_400_000
 /** Honest members cause these too. */
 const harmless = /^(?:log_forked|batch_(?:early|unpermitted|valueless))$/
 
-export function failureLine({ id, name, reason, advice }: VaultFailure): HealthLine {
+export function failureLine({ id, name, reason, advice, isInUse }: VaultFailure): HealthLine {
   const says = `the vault ${name || id} is unavailable: ${reason}`
-  if (reason.includes('another process'))
+  if (isInUse)
     return { check: 'writer', state: 'warning', says, mend: 'stop the other process on this home' }
   const mend = `${advice ?? 'stop the agent, and restore a backup'}; or forget this copy with "myelin vault forget ${id}", and let the founder share the vault again`
   return { check: 'damaged', state: 'fault', says, mend }

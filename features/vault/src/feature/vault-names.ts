@@ -25,6 +25,8 @@ export interface VaultFailure {
   readonly reason: string
   /** What to do, if the file or the disk is the cause. */
   readonly advice?: string | undefined
+  /** Whether another process has the file open. */
+  readonly isInUse?: boolean
 }
 
 export function isVaultId(text: string): boolean {

@@ -188,6 +188,7 @@ test('a second process on a home neither doubles nor deletes a vault', slow, asy
   await second.vault.open('other')
   const { id } = await alice.vault.create('notes')
   await assert.rejects(second.vault.open('notes'), /another process has it open/)
+  assert.partialDeepStrictEqual(await second.vault.unavailable(), [{ id, isInUse: true }])
   await assert.rejects(second.vault.forget(id), /another process/)
   await alice.close()
   assert.equal((await second.vault.open('notes')).id, id)

@@ -10,8 +10,8 @@ export type VaultClient = DoorClient<VaultMethods>
 
 export function vaultClient(door: ProgramDoor<VaultMethods>): VaultClient {
   return new DoorClient(door, {
-    refusal: (message) =>
-      message.includes(': vault must be')
+    refusal: (message, why) =>
+      why?.reason === 'invalid_parameter' && why.data?.name === 'vault'
         ? vaultFault(message)
         : new VaultError('VAULT_INPUT', message, { kind: 'usage' }),
     classOf: (code) => (code.startsWith('VAULT_') ? VaultError : undefined),
