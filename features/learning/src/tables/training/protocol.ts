@@ -24,7 +24,7 @@ export const actions = {
   end: 'table-end',
 } as const
 
-/** Changes with the questions. A site or a setup that states none has version 1. */
+/** Changes with the questions. Version 1 is that of Myelin 0.2.0, which sessions refuse. */
 export const protocolVersion = 2
 
 export interface Presence {

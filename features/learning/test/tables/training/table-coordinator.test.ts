@@ -146,7 +146,7 @@ for (const [wishes, presence, reason] of [
   [{ ignore: ['z'] }, {}, /no table has a column "z"; they have "x", "y"/],
   [{ ignore: ['x'] }, {}, /no column besides "y"/],
   [{}, { columns: ['x'] }, /"b" .* no column "y"; rename it there$/],
-  [{}, { version: 1 }, /"b" .* another version of Myelin \(0\.2\.0\)/],
+  [{}, { version: 3 }, /"b" .* another version of Myelin \(later than \d/],
 ] as const)
   test(`all sites are told ${reason}`, slow, async () => {
     const { present, endings, train } = training('ab', wishes)
