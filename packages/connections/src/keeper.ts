@@ -46,6 +46,8 @@ interface Kept {
 export class Keeper {
   readonly #parts: KeeperParts
   readonly #kept = new Map<AgentId, Kept>()
+  /** Each mail keeps its peer for a moment, and the default reason of an abort would capture a stack each time. */
+  readonly #dropped = new DOMException('the peer is kept no longer', 'AbortError')
 
   constructor(parts: KeeperParts) {
     this.#parts = parts
@@ -102,7 +104,7 @@ export class Keeper {
   }
 
   #drop(peer: AgentId, kept: Kept): void {
-    kept.stop.abort()
+    kept.stop.abort(this.#dropped)
     if (this.#kept.get(peer) === kept) this.#kept.delete(peer)
   }
 

@@ -50,7 +50,7 @@ export function parseAgentId(text: string): Result<AgentId, AgentIdFault> {
  * either.
  */
 export function readAgentId(written: string): Result<AgentId, 'agent_id_broken'> | undefined {
-  if (written.length > copiedTextMax) return undefined
+  if (written.length > copiedTextMax || !written.includes('12D3KooW')) return undefined
   const word = written.replace(/^[\s\p{P}\p{S}\p{Cf}]+|[\s\p{P}\p{S}\p{Cf}]+$/gu, '')
   const parsed = parseAgentId(word)
   if (parsed.ok) return parsed
