@@ -34,7 +34,7 @@ test('a new name is refused for any of its parts, and a name that exists may be 
     'wishList',
   ])
   assert.deepEqual(found('+const heard = []', '+function judge(peer) {'), ['heard', 'judge'])
-  assert.deepEqual(found(`+import { judgePeer } from './peer-judge.ts'`), [])
+  assert.deepEqual(found(`+import { judgePeer } from './peer-authorizer.ts'`), [])
   assert.deepEqual(found('+judge({ mend: key.place }) // see `lineage`'), [])
 })
 

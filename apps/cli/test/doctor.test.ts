@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
-import { judgeDisk, loadConfiguration } from '@myelin/node'
+import { diskHealth, loadConfiguration } from '@myelin/node'
 import { freePort } from '@myelin/testkit'
 import { runCli } from '../src/cli.ts'
 import { judgeMounts } from '../src/doctor/file-system.ts'
@@ -43,7 +43,7 @@ test('an old Node.js and a full disk are faults, with a mend', () => {
     [judgeNode('26.0.0').state, judgeNode('20.1.0').state, judgeNode('20.1.0').mend?.slice(0, 7)],
     ['ok', 'fault', 'install'],
   )
-  const states = [2 ** 34, 2 ** 28, 2 ** 20].map((bytes) => judgeDisk(bytes, '.').state)
+  const states = [2 ** 34, 2 ** 28, 2 ** 20].map((bytes) => diskHealth(bytes, '.').state)
   assert.deepEqual(states, ['ok', 'warning', 'fault'])
 })
 

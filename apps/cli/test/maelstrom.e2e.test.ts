@@ -42,9 +42,9 @@ class Router implements AsyncDisposable {
   }
 
   /** Repeats a call until its answer is as wished. */
-  async until(node: string, body: Body, isWished: (answer: Body) => boolean): Promise<void> {
-    const what = `${node} to answer ${JSON.stringify(body)} with ${isWished}`
-    await eventually(async () => isWished(await this.call(node, body)), { what })
+  async until(node: string, body: Body, isRequested: (answer: Body) => boolean): Promise<void> {
+    const what = `${node} to answer ${JSON.stringify(body)} with ${isRequested}`
+    await eventually(async () => isRequested(await this.call(node, body)), { what })
   }
 
   /** Ends the input of all nodes, and resolves to their exit codes. */

@@ -24,6 +24,7 @@ import type { AgentId } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type Session, suiteCiphers } from '@myelin/session'
 import type { DatagramSocket } from '@myelin/transport'
 import { datagramControlTypeName, type MessageType } from '@myelin/wire'
+import { announcedRoutes, isMulticastAddress } from './announced-routes.ts'
 import { begin, Channel } from './channel.ts'
 import {
   type ChannelTerms,
@@ -47,7 +48,6 @@ import {
   socketsMax,
 } from './limits.ts'
 import type { Route } from './paths.ts'
-import { isMulticastAddress, toldRoutes } from './told-routes.ts'
 
 const openerLabel = 'myelin datagrams of the opener'
 const accepterLabel = 'myelin datagrams of the accepter'
@@ -345,7 +345,7 @@ export class Datagrams implements DatagramEndpoint {
       receiveSecret: isOpener ? fromAccepter : fromOpener,
       bytesMax: Math.min(ours.bytesMax, theirs.bytesMax),
       receivedBytesMax: ours.bytesMax,
-      told: toldRoutes(theirs.addresses, session.remoteAddress, this.addresses),
+      told: announcedRoutes(theirs.addresses, session.remoteAddress, this.addresses),
       send: (bytes, route) => this.#sockets[route.socket]?.send(bytes, route.address) ?? false,
       ended: (isOurs) => {
         this.#channels.delete(id)

@@ -11,6 +11,7 @@ import {
   type MessageType,
   messageTypeNameBytesMax,
 } from '@myelin/wire'
+import { isGroupAddress } from './announced-routes.ts'
 import {
   channelIdBytes,
   type DatagramControl,
@@ -22,7 +23,6 @@ import { idOf } from './frames.ts'
 import { Group } from './group.ts'
 import { GroupOwner, ownerSender } from './group-owner.ts'
 import { datagramBytesDefault, groupsMax } from './limits.ts'
-import { isGroupAddress } from './told-routes.ts'
 
 type ControlOf<Kind extends DatagramControl['kind']> = Extract<DatagramControl, { kind: Kind }>
 

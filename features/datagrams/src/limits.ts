@@ -25,7 +25,7 @@ export const pathsMax = 8
  */
 export const amplificationMax = 3
 /** Challenges to an address that a peer named, before anything came from it; the delays double. */
-export const challengesToldMax = 5
+export const challengesAnnouncedMax = 5
 export const challengeFirstWaitMs = 200
 /** Challenges of one channel, and of all channels together. */
 export const challengeRateOfChannel = { perSecond: 5, burst: 20 }

@@ -13,7 +13,7 @@ import { tokenBytes } from './frames.ts'
 import {
   amplificationMax,
   challengeRateOfChannel,
-  challengesToldMax,
+  challengesAnnouncedMax,
   pathsMax,
   pathValidMs,
 } from './limits.ts'
@@ -85,7 +85,9 @@ export class Paths {
   /** The named routes that are not proved, as long as they may be challenged. */
   get unproved(): readonly Route[] {
     return [...this.#paths.values()]
-      .filter((path) => path.isTold && !path.isValidated && path.challenges < challengesToldMax)
+      .filter(
+        (path) => path.isTold && !path.isValidated && path.challenges < challengesAnnouncedMax,
+      )
       .map(({ route }) => route)
   }
 
@@ -116,7 +118,7 @@ export class Paths {
     const path = this.#paths.get(keyOf(route))
     if (path === undefined || path.isValidated) return undefined
     const isNamed = path.isTold && path.receivedBytes === 0
-    if (isNamed && path.challenges >= challengesToldMax) return undefined
+    if (isNamed && path.challenges >= challengesAnnouncedMax) return undefined
     if (!isNamed && !this.#isWithinBudget(path, bytes)) return undefined
     if (!this.#rate.take(1, nowMs) || !this.#sharedRate.take(1, nowMs)) return undefined
     path.challenges += 1

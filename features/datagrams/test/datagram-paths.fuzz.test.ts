@@ -7,6 +7,10 @@ import { TokenBucket } from '@myelin/guard'
 import { SeededRandom, verifies } from '@myelin/testkit'
 import * as fc from 'fast-check'
 import {
+  announcedRoutes,
+  isGroupAddress,
+} from '../../../features/datagrams/src/announced-routes.ts'
+import {
   type DatagramControl,
   decodeControl,
   encodeControl,
@@ -18,7 +22,6 @@ import {
 } from '../../../features/datagrams/src/frames.ts'
 import { pathsMax } from '../../../features/datagrams/src/limits.ts'
 import { Paths } from '../../../features/datagrams/src/paths.ts'
-import { isGroupAddress, toldRoutes } from '../../../features/datagrams/src/told-routes.ts'
 
 verifies('R016')
 
@@ -168,7 +171,7 @@ test('whatever happens, an unproved address costs at most three times its bytes,
 test('addresses that somebody names are those of one machine, or of a group where a group is meant', () => {
   const local = ['/ip4/0.0.0.0/udp/1', '/ip6/::/udp/1']
   const told = (given: string, session = '/ip4/192.0.2.9/tcp/5') =>
-    toldRoutes([given], session, local).map((route) => `${route.socket} ${route.address}`)
+    announcedRoutes([given], session, local).map((route) => `${route.socket} ${route.address}`)
   assert.deepEqual(told('/ip4/192.0.2.1/udp/7'), ['0 /ip4/192.0.2.1/udp/7'])
   assert.deepEqual(told('/ip6/2001:db8::1/udp/7'), ['1 /ip6/2001:db8::1/udp/7'])
   assert.deepEqual(told('/ip4/0.0.0.0/udp/7'), ['0 /ip4/192.0.2.9/udp/7'])
@@ -186,7 +189,7 @@ test('addresses that somebody names are those of one machine, or of a group wher
     '',
   ])
     assert.deepEqual(told(refused), [], refused)
-  assert.deepEqual(toldRoutes(Array(9).fill('/ip4/192.0.2.1/udp/7'), '', local).length, 4)
+  assert.deepEqual(announcedRoutes(Array(9).fill('/ip4/192.0.2.1/udp/7'), '', local).length, 4)
 
   assert.ok(isGroupAddress('/ip4/239.1.2.3/udp/4001') && isGroupAddress('/ip6/ff15::1/udp/4001'))
   for (const refused of [

@@ -69,8 +69,7 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
   let timer: Timer | undefined
   /** Undefined after members or sessions have changed. */
   let forwarding: Forwarding | undefined
-  const joinedWith = (place: number) =>
-    (graph[place] ?? []).map((other) => (sites[other] as Site).agent)
+  const joinedWith = (at: number) => (graph[at] ?? []).map((other) => (sites[other] as Site).agent)
   const redraw = () => {
     timer = undefined
     forwarding = undefined
@@ -114,7 +113,7 @@ export function keepTopology(parts: AgentTopologyParts): AgentTopology {
   }
   return {
     shape,
-    members: () => sites.map((site, place) => ({ ...site, joined: joinedWith(place) })),
+    members: () => sites.map((site, at) => ({ ...site, joined: joinedWith(at) })),
     route: (to, from) => routes(from).get(to),
     routes: () => routes(),
     table: () => current().table,

@@ -114,8 +114,8 @@ export class Anycast {
   /** Callers that see different parts of a pool would send one key to different workers. */
   #requireWhole(topic: string, { key }: AnycastOptions): void {
     if (key === undefined || !this.#parts.members.isPartial(tagOf(topicId(topic)))) return
-    const mend = 'leave out the key, or split the pool into topics of fewer than 32 workers'
-    throw misuse(`"${topic}" has more subscribers than a bounded view knows; ${mend}`)
+    const hint = 'leave out the key, or split the pool into topics of fewer than 32 workers'
+    throw misuse(`"${topic}" has more subscribers than a bounded view knows; ${hint}`)
   }
 
   #choice(topic: string, type: string, options: CallOptions): PeerChoice {

@@ -37,18 +37,18 @@ export class AuthorGates {
   #give(delivery: Delivery, to: AboutHandler | undefined): boolean {
     const gate = this.#agent.security.access.judge.gateOf(delivery.author)
     if (gate !== undefined)
-      this.#agent.fabric.receive(new Told(delivery), delivery.author, gate, to)
+      this.#agent.fabric.receive(new ForwardedMessage(delivery), delivery.author, gate, to)
     return gate !== undefined
   }
 
   #isMendable(author: AgentId): boolean {
-    const judgement = this.#agent.security.access.judge.of(author)
-    return !judgement.isAdmitted && isMendable(judgement.reason)
+    const decision = this.#agent.security.access.judge.of(author)
+    return !decision.isAdmitted && isMendable(decision.reason)
   }
 }
 
 /** A message that came through others. Its author does not wait for an answer. */
-class Told implements Deliverable {
+class ForwardedMessage implements Deliverable {
   readonly kind = 'message'
   readonly priority = 'normal'
   readonly type: string

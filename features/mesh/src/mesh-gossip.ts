@@ -219,8 +219,8 @@ export class MeshGossip implements Disposable {
     const tag = tagOf(topicId(topic))
     const about = resourceOfTopic(topic)
     const listener: GapListener = { onGap }
-    const place = this.#topics.has(tag) ? this.topics.indexOf(tag) : this.#topics.size
-    if (typeof serves === 'string' && place >= announcedMax) {
+    const rank = this.#topics.has(tag) ? this.topics.indexOf(tag) : this.#topics.size
+    if (typeof serves === 'string' && rank >= announcedMax) {
       const message = `an agent can serve at most ${announcedMax} topics, its subscriptions included; end one first`
       throw new FabricError('FABRIC_SUBSCRIPTIONS_FULL', message, { kind: 'usage' })
     }
@@ -308,8 +308,8 @@ export class MeshGossip implements Disposable {
       throw new FabricError('FABRIC_TYPE_UNKNOWN', `register the type "${type}" first`)
     let bytes = codec.encode(payload)
     if (bytes.length > payloadBytesMax) {
-      const mend = `messages to many can have at most ${payloadBytesMax} bytes; send a reference to the data instead`
-      throw new FabricError('FABRIC_PAYLOAD', `the payload is too large; ${mend}`, {
+      const hint = `messages to many can have at most ${payloadBytesMax} bytes; send a reference to the data instead`
+      throw new FabricError('FABRIC_PAYLOAD', `the payload is too large; ${hint}`, {
         kind: 'usage',
       })
     }

@@ -111,8 +111,8 @@ export class HolePorts implements AsyncDisposable {
     const socket = await this.#transport.bind(address)
     if (this.#isClosed || socket.datagramBytesMax < packetBytesMax) {
       await socket.close()
-      const mend = `set udp.datagramBytesMax to at least ${packetBytesMax}`
-      const message = this.#isClosed ? 'the agent is closed' : `packets are too small; ${mend}`
+      const hint = `set udp.datagramBytesMax to at least ${packetBytesMax}`
+      const message = this.#isClosed ? 'the agent is closed' : `packets are too small; ${hint}`
       throw new FabricError('FABRIC_UNREACHABLE', message)
     }
     const port = new HolePort(socket)

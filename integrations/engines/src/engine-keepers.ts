@@ -6,8 +6,8 @@ import type { AgentId } from '@myelin/identity'
 import {
   type MailKeepers,
   type Parcel,
+  type PeerRecordStore,
   parcelIdOf,
-  type RecordBook,
   RecordSearch,
   tooLargeForPath,
 } from '@myelin/mail'
@@ -17,7 +17,11 @@ import type { MailEngine } from './mail-engine.ts'
  * Makes the engine a keeper. `book` learns the peer records of agents that have mail waiting and
  * that this agent has not met.
  */
-export function engineKeepers(engine: MailEngine, book: RecordBook, clock: Clock): MailKeepers {
+export function engineKeepers(
+  engine: MailEngine,
+  book: PeerRecordStore,
+  clock: Clock,
+): MailKeepers {
   const watchers = new Set<(agent?: AgentId) => void>()
   const keeper = {
     name: engine.name,

@@ -28,8 +28,8 @@ import { checkAttestedRoles, engineOf, rulesOf, rulesOfFile } from './access-rul
 import type { AgentCertificates } from './certificates/agent-certificates.ts'
 import { HybridPins } from './hybrid-pins.ts'
 import type { MeshTrust } from './mesh-trust.ts'
+import { PeerAuthorizer } from './peer-authorizer.ts'
 import type { CertificateRule } from './peer-facts.ts'
-import { PeerJudge } from './peer-judge.ts'
 import { readPolicyFile, watchPolicyFile } from './policy-file.ts'
 import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { unmetRequirement } from './refusals.ts'
@@ -99,7 +99,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     logger.log('warn', 'restore-unconfirmed', {
       mend: restoreConfirmation(configuration.home ?? ''),
     })
-  const judge = new PeerJudge({
+  const judge = new PeerAuthorizer({
     isHeld: () => parts.unmet !== undefined || isHeld(),
     ...(parts.unmet !== undefined && { held: unmetRequirement(parts.unmet) }),
     pins,
@@ -176,7 +176,7 @@ interface AccessState {
 export class AgentAccess {
   readonly guard: Guard
   /** Decides on peers, by whatever path they come. */
-  readonly judge: PeerJudge
+  readonly judge: PeerAuthorizer
   readonly postQuantum: PostQuantumRule
   readonly responder: Responder
   readonly anomalies: AnomalyWatch
@@ -196,7 +196,7 @@ export class AgentAccess {
 
   constructor(
     parts: AccessParts,
-    { guard, judge }: { readonly guard: Guard; readonly judge: PeerJudge },
+    { guard, judge }: { readonly guard: Guard; readonly judge: PeerAuthorizer },
     state: AccessState,
   ) {
     const { log, random, home } = parts

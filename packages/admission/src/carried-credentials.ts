@@ -6,8 +6,8 @@ import type { AgentId } from '@myelin/identity'
 import { decodeCertificate } from '@myelin/identity/x509'
 import { decodeCredentials } from '@myelin/session'
 import { AgentCertificates } from './certificates/agent-certificates.ts'
+import type { PeerAuthorizer } from './peer-authorizer.ts'
 import { unshownKeyFaults } from './peer-facts.ts'
-import type { PeerJudge } from './peer-judge.ts'
 
 /** A revocation list begins with this tag of DER. A trust bundle is text. */
 const sequenceTag = 0x30
@@ -15,17 +15,17 @@ const sequenceTag = 0x30
 export class CarriedCredentials {
   readonly #fabric: Pick<Fabric, 'id' | 'connect'>
   readonly #certificates: AgentCertificates
-  readonly #judge: PeerJudge
+  readonly #judge: PeerAuthorizer
   readonly #outdated = new WeakSet<Uint8Array>()
 
   constructor(
     fabric: Pick<Fabric, 'id' | 'connect'>,
     certificates: AgentCertificates,
-    judge: PeerJudge,
+    authorizer: PeerAuthorizer,
   ) {
     this.#fabric = fabric
     this.#certificates = certificates
-    this.#judge = judge
+    this.#judge = authorizer
   }
 
   get isVerifying(): boolean {
@@ -68,9 +68,9 @@ export class CarriedCredentials {
     if (!decoded.ok) return decoded.fault
     const { peers } = this.#certificates
     if (!peers.counts(decoded.value ?? { chain: [] })) return undefined
-    const judged = peers.judge(agent, decoded.value)
-    if (judged.isValid) return undefined
-    const { reason } = judged.refusal
+    const decided = peers.judge(agent, decoded.value)
+    if (decided.isValid) return undefined
+    const { reason } = decided.refusal
     if (reason === 'certificate_expired' && decoded.value)
       this.#judge.past.learn(agent, decoded.value)
     return reason
@@ -90,8 +90,8 @@ export class CarriedCredentials {
   }
 
   refusalOf(agent: AgentId): string | undefined {
-    const judgement = this.#judge.of(agent)
-    return judgement.isAdmitted ? undefined : judgement.reason
+    const decision = this.#judge.of(agent)
+    return decision.isAdmitted ? undefined : decision.reason
   }
 
   async meet(agent: AgentId): Promise<void> {

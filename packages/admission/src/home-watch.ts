@@ -11,7 +11,7 @@ import type { AgentAccess } from './agent-access.ts'
 /** How often the home is checked if the system reports no changes. A check without news takes some microseconds. */
 export const homeLookMs = 500
 /** How often it is checked if the system reports changes, in case one was missed. */
-const toldLookMs = 10_000
+const watchedCheckMs = 10_000
 /** The time from the first write to the check, because a change needs several writes. */
 const changeMs = 100
 
@@ -85,7 +85,7 @@ export class HomeWatch implements Disposable {
     this.#plan(changeMs)
   }
 
-  #plan(waitMs: number = this.#folder === undefined ? homeLookMs : toldLookMs): void {
+  #plan(waitMs: number = this.#folder === undefined ? homeLookMs : watchedCheckMs): void {
     this.#timer = this.#parts.clock.setTimer(waitMs, () => {
       this.#isChanged = false
       this.refresh()

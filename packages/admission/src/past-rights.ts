@@ -56,7 +56,7 @@ export class PastRights {
     this.#carried.delete(agent)
     this.#carried.take(agent, () => expired)
     this.forget(agent)
-    this.#parts.certificates?.peers.judgeExpired(agent, expired)
+    this.#parts.certificates?.peers.authorizeExpired(agent, expired)
   }
 
   forget(agent: AgentId): void {
@@ -103,8 +103,8 @@ export class PastRights {
 
   /** The roles of an agent in the trust store, unless it would be refused. It logs nothing. */
   rolesOf(agent: AgentId): readonly string[] | undefined {
-    const judgement = judgePeer(this.#parts.factsOf(agent))
-    return judgement.isAdmitted ? judgement.roles : undefined
+    const decision = judgePeer(this.#parts.factsOf(agent))
+    return decision.isAdmitted ? decision.roles : undefined
   }
 
   /** Where a certificate gives no rights, its end takes none from what was signed earlier. */
@@ -130,9 +130,9 @@ export class PastRights {
     // An earlier certificate never stands in for a later one that is refused.
     const [latest] = latestFirst
     if (latest === undefined || clock.wallMs() < latest.leaf.notAfterMs) return undefined
-    const judged = certificates?.peers.judgeExpired(agent, latest.credentials)
-    if (judged?.isValid !== true) return judged && { refusal: judged.refusal.reason }
-    const facts = this.#factsWith(agent, judged.certificate)
+    const decided = certificates?.peers.authorizeExpired(agent, latest.credentials)
+    if (decided?.isValid !== true) return decided && { refusal: decided.refusal.reason }
+    const facts = this.#factsWith(agent, decided.certificate)
     const { gate, refusal } = this.#admit(agent, facts, 'by a certificate that has expired')
     return gate === undefined ? { refusal } : { gate, endMs: latest.leaf.notAfterMs }
   }
@@ -156,9 +156,9 @@ export class PastRights {
 
   #admit(agent: AgentId, facts: PeerFacts, how: string): { gate?: Gate; refusal: string } {
     const { judge, guard, audit } = this.#parts
-    const judgement = judge(agent, facts)
-    if (!judgement.isAdmitted) return { refusal: judgement.reason }
+    const decision = judge(agent, facts)
+    if (!decision.isAdmitted) return { refusal: decision.reason }
     audit?.withoutSession(agent, how)
-    return { gate: guard.gate(agent, judgement), refusal: '' }
+    return { gate: guard.gate(agent, decision), refusal: '' }
   }
 }

@@ -216,9 +216,9 @@ function judged(
   credentials: Pick<Credentials, 'chain' | 'ocsp'>,
 ): CertificateFinding | undefined {
   if (!peers.counts(credentials)) return undefined
-  const judgement = peers.judge(agent, credentials)
-  if (!judgement.isValid) return { state: 'refused', fault: judgement.refusal.reason }
-  const { capabilities, expiresMs, leaf } = judgement.certificate
+  const decision = peers.judge(agent, credentials)
+  if (!decision.isValid) return { state: 'refused', fault: decision.refusal.reason }
+  const { capabilities, expiresMs, leaf } = decision.certificate
   const isAttested = leaf.extensions.has(attestationOid)
   return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
 }
@@ -237,9 +237,9 @@ export function laterCertificate(
 }
 
 /** Whether a peer is refused only because it has not shown its certificate or its key yet. */
-export function isUnshown(judgement: Judgement): boolean {
-  if (judgement.isAdmitted) return false
-  return ['certificate_missing', ...unshownKeyFaults].includes(judgement.reason)
+export function isUnshown(decision: Judgement): boolean {
+  if (decision.isAdmitted) return false
+  return ['certificate_missing', ...unshownKeyFaults].includes(decision.reason)
 }
 
 export function isRevoked(finding: CertificateFinding | undefined): boolean {

@@ -6,11 +6,11 @@ import type { Clock, Timer } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
 import type { Guard } from '@myelin/guard'
 import type { Session } from '@myelin/session'
-import type { PeerJudge } from './peer-judge.ts'
+import type { PeerAuthorizer } from './peer-authorizer.ts'
 
 export interface ReviewParts {
   readonly agent: Pick<Fabric, 'expel' | 'disconnect' | 'peers' | 'watchPeers'>
-  readonly judge: Pick<PeerJudge, 'review'>
+  readonly judge: Pick<PeerAuthorizer, 'review'>
   /** Reports every change that affects judgements. */
   readonly guard: Pick<Guard, 'watch'>
   readonly clock: Clock

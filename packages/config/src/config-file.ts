@@ -69,8 +69,8 @@ export async function readConfigurationFile(written: string): Promise<ReadConfig
   await format.prepare?.()
   const result = format.parse(textOf(bytes))
   if (result.ok) return { ok: true, value: { name: path, content: result.value } }
-  const place = result.line === undefined ? path : `${path}:${result.line}:${result.column}`
-  return refuse(place, result.detail, format.says)
+  const location = result.line === undefined ? path : `${path}:${result.line}:${result.column}`
+  return refuse(location, result.detail, format.says)
 }
 
 /**
@@ -83,8 +83,8 @@ function textOf(bytes: Uint8Array): ConfigurationText {
   return text.includes('\n') ? text : text.replaceAll('\r', '\n')
 }
 
-function writerExpected(mend: string): string {
-  return `a file that only you and root can write; check its content, then run: ${mend}`
+function writerExpected(hint: string): string {
+  return `a file that only you and root can write; check its content, then run: ${hint}`
 }
 
 function refuse(

@@ -121,14 +121,14 @@ function checkList(setting: ListSetting, value: unknown): Verdict {
   }
   const seen = new Set<unknown>()
   for (const [index, item] of value.entries()) {
-    const place = `item ${index + 1}, ${quote(item)}, is`
+    const subject = `item ${index + 1}, ${quote(item)}, is`
     const verdict = checkItem(setting, item, expected)
     if (!verdict.ok) {
       const isOwn = verdict.expected !== expected
-      const problem = isOwn ? `item ${index + 1}: ${verdict.problem}` : `${place} not allowed`
+      const problem = isOwn ? `item ${index + 1}: ${verdict.problem}` : `${subject} not allowed`
       return { ok: false, problem, expected: verdict.expected }
     }
-    if (seen.has(verdict.value)) return { ok: false, problem: `${place} repeated`, expected }
+    if (seen.has(verdict.value)) return { ok: false, problem: `${subject} repeated`, expected }
     seen.add(verdict.value)
   }
   return right(Object.freeze([...seen]))

@@ -33,18 +33,20 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
       older === host
         ? 'its path is silent, and the peer answers on another'
         : 'the peer has moved to another network'
-    const judge = () => {
+    const authorizer = () => {
       if (session.isOpen && next.session.isOpen && session.stats.bytesReceived === bytesReceived)
         session.expel('SESSION_GOING_AWAY', reason)
     }
     if (older === host) {
       // A pong in the new session shows that the peer's process is not blocked.
-      const ask = () => void (next.session.isOpen && next.session.ping().then(judge, () => {}))
+      const ask = () => void (next.session.isOpen && next.session.ping().then(authorizer, () => {}))
       clock.setTimer(silentGraceMs + Math.max(session.outageMs, abandonedTrips * tripMs), ask)
       continue
     }
     // The second timer lets a busy process read its sockets first.
-    clock.setTimer(Math.max(abandonedMs, abandonedTrips * tripMs), () => clock.setTimer(0, judge))
+    clock.setTimer(Math.max(abandonedMs, abandonedTrips * tripMs), () =>
+      clock.setTimer(0, authorizer),
+    )
   }
 }
 

@@ -295,8 +295,8 @@ export class Connections {
   isStillWelcome(link: Link): boolean {
     const { guard, isStillAdmitted } = this.#parts
     const { session } = link
-    if (link.judgedRevision === guard.revision) return link.hasEndedWell
-    link.judgedRevision = guard.revision
+    if (link.decidedRevision === guard.revision) return link.hasEndedWell
+    link.decidedRevision = guard.revision
     // Only open sessions are reviewed, and the gate keeps the roles with which its session began.
     link.hasEndedWell &&=
       isStillAdmitted?.(session) ?? guard.mayStay(session.peer.agent, session.remoteAddress)

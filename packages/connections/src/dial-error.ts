@@ -17,13 +17,13 @@ export function dialError(
   failures: readonly Failure[],
   refusal?: Failure,
 ): Error {
-  const place = ({ address }: Failure) => rankOf(address) * known.length + known.indexOf(address)
+  const orderOf = ({ address }: Failure) => rankOf(address) * known.length + known.indexOf(address)
   // An address is also known without its path, for earlier releases. A web server has no page there.
   const hasPathTwin = ({ address }: Failure): boolean =>
     failures.some((other) => other.address.startsWith(`${address}/http-path/`))
   const sorted = failures
     .filter((one) => !hasPathTwin(one))
-    .sort((one, other) => place(one) - place(other))
+    .sort((one, other) => orderOf(one) - orderOf(other))
   if (refusal?.error instanceof MyelinError) {
     // The peer's loopback address may have led to another agent, on this machine.
     const far = sorted.filter(({ address }) => rankOf(address) === 0)

@@ -1,6 +1,6 @@
 // Limits connections that are not sessions yet (denial of service). As in a SYN cache, a newcomer
 // always gets in and another connection has to go: first one that has sent nothing, then one that
-// has not proved its identity, and always the oldest of the address with the most places. So one
+// has not proved its identity, and always the oldest of the address with the most slots. So one
 // address cannot keep the others out.
 //
 // A first handshake message costs this agent about a millisecond of key exchange and its sender
@@ -54,7 +54,7 @@ export interface Caller {
   leave(): void
 }
 
-interface Place {
+interface HandshakeSlot {
   readonly address: string
   readonly control: AbortController
   stage: Stage | undefined
@@ -89,88 +89,88 @@ export class HandshakeLimiter {
 
   enter({ remoteAddress }: Pick<ByteStream, 'remoteAddress'>): Caller {
     const control = new AbortController()
-    const place: Place = { address: addressOf(remoteAddress), control, stage: undefined }
+    const slot: HandshakeSlot = { address: addressOf(remoteAddress), control, stage: undefined }
     const { silent } = this.#rooms
     if (silent.size >= this.#options.silentMax) this.#evict(silent)
-    this.#move(place, 'silent')
+    this.#move(slot, 'silent')
     return {
       signal: control.signal,
-      greet: () => this.#greet(place),
-      admit: () => this.#move(place, 'admitted'),
-      leave: () => this.#move(place, undefined),
+      greet: () => this.#greet(slot),
+      admit: () => this.#move(slot, 'admitted'),
+      leave: () => this.#move(slot, undefined),
     }
   }
 
   /** Ends all connections. */
   close(reason: unknown): void {
     for (const room of Object.values(this.#rooms)) {
-      for (const place of room.all()) place.control.abort(reason)
+      for (const slot of room.all()) slot.control.abort(reason)
     }
   }
 
-  #greet(place: Place): SessionErrorCode | undefined {
-    if (!this.#greetings.take(place.address)) {
+  #greet(slot: HandshakeSlot): SessionErrorCode | undefined {
+    if (!this.#greetings.take(slot.address)) {
       this.#refused += 1
       return 'SESSION_BUSY'
     }
     const { greeted, admitted } = this.#rooms
     if (greeted.size + admitted.size >= this.#options.pendingMax)
       this.#evict(greeted.size > 0 ? greeted : admitted)
-    this.#move(place, 'greeted')
+    this.#move(slot, 'greeted')
     return undefined
   }
 
   #evict(room: Room): void {
-    const place = room.oldestOfLargest()
-    if (place === undefined) return
+    const slot = room.oldestOfLargest()
+    if (slot === undefined) return
     this.#evicted += 1
-    const isSilent = place.stage === 'silent'
-    this.#move(place, undefined)
+    const isSilent = slot.stage === 'silent'
+    this.#move(slot, undefined)
     // A caller that has sent something is told the reason. Others may not even exist.
-    place.control.abort(isSilent ? 'evicted' : refusal('SESSION_BUSY', { kind: 'recoverable' }))
+    slot.control.abort(isSilent ? 'evicted' : refusal('SESSION_BUSY', { kind: 'recoverable' }))
   }
 
-  #move(place: Place, stage: Stage | undefined): void {
-    if (place.stage !== undefined) this.#rooms[place.stage].remove(place)
+  #move(slot: HandshakeSlot, stage: Stage | undefined): void {
+    if (slot.stage !== undefined) this.#rooms[slot.stage].remove(slot)
     // A caller that was evicted does not come back by finishing a step.
-    const isGone = place.control.signal.aborted
-    place.stage = isGone ? undefined : stage
-    if (place.stage !== undefined) this.#rooms[place.stage].add(place)
+    const isGone = slot.control.signal.aborted
+    slot.stage = isGone ? undefined : stage
+    if (slot.stage !== undefined) this.#rooms[slot.stage].add(slot)
   }
 }
 
-/** Places of one stage by address; each address keeps its order of arrival. */
+/** Slots of one stage by address; each address keeps its order of arrival. */
 class Room {
-  readonly #byAddress = new Map<string, Set<Place>>()
+  readonly #byAddress = new Map<string, Set<HandshakeSlot>>()
   size = 0
 
-  add(place: Place): void {
-    let places = this.#byAddress.get(place.address)
-    if (places === undefined) {
-      places = new Set()
-      this.#byAddress.set(place.address, places)
+  add(slot: HandshakeSlot): void {
+    let slots = this.#byAddress.get(slot.address)
+    if (slots === undefined) {
+      slots = new Set()
+      this.#byAddress.set(slot.address, slots)
     }
-    places.add(place)
+    slots.add(slot)
     this.size += 1
   }
 
-  remove(place: Place): void {
-    const places = this.#byAddress.get(place.address)
-    if (places?.delete(place) !== true) return
+  remove(slot: HandshakeSlot): void {
+    const slots = this.#byAddress.get(slot.address)
+    if (slots?.delete(slot) !== true) return
     this.size -= 1
-    if (places.size === 0) this.#byAddress.delete(place.address)
+    if (slots.size === 0) this.#byAddress.delete(slot.address)
   }
 
-  oldestOfLargest(): Place | undefined {
-    let largest: Set<Place> | undefined
-    for (const places of this.#byAddress.values()) {
-      if (places.size > (largest?.size ?? 0)) largest = places
+  oldestOfLargest(): HandshakeSlot | undefined {
+    let largest: Set<HandshakeSlot> | undefined
+    for (const slots of this.#byAddress.values()) {
+      if (slots.size > (largest?.size ?? 0)) largest = slots
     }
     return largest?.values().next().value
   }
 
-  all(): Place[] {
-    return [...this.#byAddress.values()].flatMap((places) => [...places])
+  all(): HandshakeSlot[] {
+    return [...this.#byAddress.values()].flatMap((slots) => [...slots])
   }
 }
 

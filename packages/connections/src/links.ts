@@ -28,7 +28,7 @@ export class Link {
   /** The session has ended in order or was lost, and not for what its peer did or is. */
   hasEndedWell = false
   /** The revision of the guard at which the peer was last judged after the end. */
-  judgedRevision = -1
+  decidedRevision = -1
   /** The peer has not read for so long that publications and broadcasts skip it. */
   isStuck = false
   /** The bytes that had arrived when its path was last found silent. */

@@ -16,7 +16,7 @@ import type { AgentId } from '@myelin/identity'
 import type {
   GivenMail,
   InboxMail,
-  MailJudge,
+  MailAuthorizer,
   MailStore,
   ReceiptReason,
   ReceiptSigner,
@@ -145,7 +145,7 @@ const reasons: Readonly<Record<FailureCode, ReceiptReason>> = {
 }
 
 /** Lets the guard judge each mail when it arrives, like any other message. */
-export function judgeOf(gate: Pick<Gate, 'incoming'>): MailJudge {
+export function judgeOf(gate: Pick<Gate, 'incoming'>): MailAuthorizer {
   return (type, bytes) => {
     const verdict = gate.incoming(type, bytes)
     return verdict === 'allowed' ? 'none' : reasons[failureOfVerdict[verdict]]

@@ -15,7 +15,7 @@ import {
   type RelayAddress,
 } from '@myelin/connections'
 import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
-import type { MailRelay, RecordBook } from '@myelin/mail'
+import type { MailRelay, PeerRecordStore } from '@myelin/mail'
 import {
   decodeParcel,
   encodeParcel,
@@ -55,7 +55,7 @@ export function registerRelayTypes({ types }: Pick<Agent, 'types'>): void {
 export function serveAsRelay(
   agent: RelayAgent,
   relay: MailRelay,
-  book: Pick<RecordBook, 'get'>,
+  book: Pick<PeerRecordStore, 'get'>,
 ): Disposable {
   const handlers = [
     agent.handle<Uint8Array>(keepTypeName, async ({ payload, from }) => {
@@ -116,7 +116,7 @@ export function fetchFromRelays(
 /** The parts of `relayKeepers`. */
 export interface RelayKeepersParts {
   readonly agent: RelayAgent
-  readonly book: RecordBook
+  readonly book: PeerRecordStore
   readonly clock: Clock
   /** This agent's relays, for recipients whose record names none. */
   readonly relays: readonly AgentId[]

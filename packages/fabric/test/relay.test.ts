@@ -16,7 +16,7 @@ import {
   MailRelay,
   type MailRelayParts,
   MemoryMailStore,
-  RecordBook,
+  PeerRecordStore,
   RecordSearch,
   type SealedPathParts,
   sealedPath,
@@ -465,16 +465,16 @@ test('a sender whose clock is slow keeps the records with which it encrypts mail
   const world = await RelayWorld.open()
   const record = world.recordOf(world.bob)
   const store = new MemoryMailStore(random)
-  const book = new RecordBook(store, world.clock)
+  const book = new PeerRecordStore(store, world.clock)
   book.learn(record)
   world.clock.skew(-600_000)
   assert.ok(book.get(record.agent))
-  assert.ok(new RecordBook(store, world.clock).get(record.agent), 'also after a restart')
+  assert.ok(new PeerRecordStore(store, world.clock).get(record.agent), 'also after a restart')
 })
 
 test('a record from more than a day ahead is refused, and blocks no other', async () => {
   const { clock, bob } = await RelayWorld.open()
-  const book = new RecordBook(new MemoryMailStore(random), clock)
+  const book = new PeerRecordStore(new MemoryMailStore(random), clock)
   const fields = { staticKey: bob.keys.staticKey.publicKey, lifetimeMs: dayMs }
   const ahead = (ms: number) =>
     createPeerRecord(bob.keys, { ...fields, sequence: ms, nowMs: clock.wallMs() + ms })
@@ -484,7 +484,7 @@ test('a record from more than a day ahead is refused, and blocks no other', asyn
 test('the newest valid record of an agent is kept, and looked for only now and then', async () => {
   const { clock, bob } = await RelayWorld.open()
   const store = new MemoryMailStore(random)
-  const book = new RecordBook(store, clock)
+  const book = new PeerRecordStore(store, clock)
   const staticKey = bob.keys.staticKey.publicKey
   const recordAt = (sequence: number, lifetimeMs = dayMs) =>
     createPeerRecord(bob.keys, { sequence, nowMs: clock.wallMs(), staticKey, lifetimeMs })
@@ -501,9 +501,9 @@ test('the newest valid record of an agent is kept, and looked for only now and t
   assert.deepEqual([asked, found], [3, [agent]])
   assert.equal(book.learn(recordAt(6)), false, 'an older one changes nothing')
   assert.equal(book.learn(recordAt(8, 1000)), true)
-  assert.equal(new RecordBook(store, clock).get(agent)?.sequence, 8)
+  assert.equal(new PeerRecordStore(store, clock).get(agent)?.sequence, 8)
   await clock.advance(1000)
   assert.equal(book.get(agent), undefined)
-  assert.equal(new RecordBook(store, clock).get(agent), undefined)
+  assert.equal(new PeerRecordStore(store, clock).get(agent), undefined)
   assert.equal(store.notes('record/').size, 0)
 })

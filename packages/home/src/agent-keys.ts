@@ -24,7 +24,7 @@ import {
 } from '@myelin/identity'
 import type { KeyPlace } from '@myelin/keystore'
 import type { HttpRules } from '@myelin/transport/http'
-import { keyFileName, keyFileNames, staticKeyFileName } from './home-place.ts'
+import { keyFileName, keyFileNames, staticKeyFileName } from './home-folder.ts'
 
 /** If a file with this name exists, the next start creates a new static key. Its content does not matter. */
 export const replacementFileName = 'replace-static-key'
@@ -32,7 +32,7 @@ const tpmSecretBytes = 32
 /** For a secret that a provider seals in a home beside the static key. It has a salt of its own. */
 const homeSalt = utf8Encode('home')
 /** The settings `keys`. */
-export interface AgentKeyPlace extends KeyPlace {
+export interface AgentKeyLocation extends KeyPlace {
   /** The name of the identity key in its provider. */
   readonly label: string
 }
@@ -41,7 +41,7 @@ export interface AgentKeyOptions {
   readonly store: Store
   readonly passphrase: string | undefined
   readonly random: Random
-  readonly place: AgentKeyPlace | undefined
+  readonly place: AgentKeyLocation | undefined
   readonly http?: HttpRules | undefined
 }
 
@@ -104,7 +104,7 @@ async function openFile({
  */
 async function openSealedByTpm(
   { store, passphrase = '', random }: AgentKeyOptions,
-  { label }: AgentKeyPlace,
+  { label }: AgentKeyLocation,
 ): Promise<OpenedKeys> {
   const { tpmKeys } = await import('@myelin/keystore/tpm')
   await using tpm = await tpmKeys({ store })
@@ -125,11 +125,14 @@ async function openSealedByTpm(
   return await openFile({ store, passphrase: sealing, random })
 }
 
-async function openProvided(options: AgentKeyOptions, place: AgentKeyPlace): Promise<OpenedKeys> {
+async function openProvided(
+  options: AgentKeyOptions,
+  location: AgentKeyLocation,
+): Promise<OpenedKeys> {
   const { openKeyProvider } = await import('@myelin/keystore')
-  const provider = await openKeyProvider(place, options)
+  const provider = await openKeyProvider(location, options)
   try {
-    const { keys, isNew } = await providedKeys(provider, options, place.label)
+    const { keys, isNew } = await providedKeys(provider, options, location.label)
     return { keys, isNew, close: async () => await provider[Symbol.asyncDispose]() }
   } catch (error) {
     await provider[Symbol.asyncDispose]()

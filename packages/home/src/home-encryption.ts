@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Random, Store } from '@myelin/base'
 import { type FeatureStore, isInStore } from '@myelin/feature'
 import { readStoredKey, type StoredKey } from '@myelin/identity'
-import { keyFileName, staticKeyFileName } from './home-place.ts'
+import { keyFileName, staticKeyFileName } from './home-folder.ts'
 
 export interface HomeEncryption {
   readonly store: Store

@@ -10,9 +10,9 @@ import { NodeError } from '@myelin/feature'
 import { type AgentKeys, JoinTokenBook, type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { foreignWriterOf } from '@myelin/transport'
 import type { HttpRules } from '@myelin/transport/http'
-import { type AgentKeyPlace, checkKeyPermissions, openAgentKeys } from './agent-keys.ts'
+import { type AgentKeyLocation, checkKeyPermissions, openAgentKeys } from './agent-keys.ts'
 import { HomeDatabase } from './home-database.ts'
-import { refuseAgentFolder, refuseDeepHome } from './home-place.ts'
+import { refuseAgentFolder, refuseDeepHome } from './home-folder.ts'
 import { homeVersion, migrateOwnFiles, readHomeVersion, writeHomeVersion } from './home-version.ts'
 
 export interface HomeOptions {
@@ -23,7 +23,7 @@ export interface HomeOptions {
   /** A store to use instead of a folder. */
   readonly store?: Store | undefined
   /** Where the identity key is stored. By default, it is in a file of the home. */
-  readonly place?: AgentKeyPlace | undefined
+  readonly place?: AgentKeyLocation | undefined
   /** The proxy and the TLS rules for requests to a key server. */
   readonly http?: HttpRules | undefined
 }
@@ -102,6 +102,6 @@ async function refuseForeignWriters(folder: string): Promise<void> {
   const uid = process.getuid?.() === 0 ? owner : undefined
   const writer = await foreignWriterOf(folder, { uid }).catch(() => undefined)
   if (writer === undefined) return
-  const mend = `check its content, then run: ${writer.mend}`
-  throw new NodeError('NODE_HOME', `${folder} ${writer.problem}; ${mend}`, { kind: 'usage' })
+  const hint = `check its content, then run: ${writer.mend}`
+  throw new NodeError('NODE_HOME', `${folder} ${writer.problem}; ${hint}`, { kind: 'usage' })
 }

@@ -7,7 +7,7 @@ const label = 'hybrid-records'
 /** How the names of its documents in a home begin. */
 export const hybridKeyPrefix = `keys/${label}`
 
-interface HybridKeyPlace {
+interface HybridKeyLocation {
   readonly store: Store
   readonly passphrase: string | undefined
   readonly random: Random
@@ -18,10 +18,10 @@ interface HybridKeyPlace {
  * refuse records without it.
  */
 export async function openHybridKey(
-  place: HybridKeyPlace,
+  location: HybridKeyLocation,
   isWanted = false,
 ): Promise<SigningKey | undefined> {
-  const provider = fileKeys(place)
+  const provider = fileKeys(location)
   const kept = await provider.open(label)
   return kept ?? (isWanted ? await provider.generate(label, 'ml-dsa-65') : undefined)
 }

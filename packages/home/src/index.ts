@@ -5,7 +5,7 @@ export { failedJoin, noteJoin } from './failed-join.ts'
 export { type Home, homeStore, openHome } from './home.ts'
 export { claimHome } from './home-claim.ts'
 export { homeDatabaseName, storedEntries } from './home-database.ts'
-export { isAgentHome, keyFileName, refuseDeepHome, staticKeyFileName } from './home-place.ts'
+export { isAgentHome, keyFileName, refuseDeepHome, staticKeyFileName } from './home-folder.ts'
 export {
   homeVersion,
   homeVersionName,

@@ -67,9 +67,9 @@ async function writeOnce(path: string, text: string): Promise<void> {
   try {
     await writeFileOnce(path, utf8Encode(`${text}\n`))
   } catch (cause) {
-    const mend = 'name a file for it with --mesh-key, or in mesh.keyFile'
+    const hint = 'name a file for it with --mesh-key, or in mesh.keyFile'
     throw meshError(
-      `cannot store the mesh key in ${path} (${describeError(cause)}); ${mend}`,
+      `cannot store the mesh key in ${path} (${describeError(cause)}); ${hint}`,
       cause,
     )
   }

@@ -19,7 +19,7 @@ const label = 'post-quantum'
 export const postQuantumKeyPrefix = `keys/${label}.`
 const lookMs = 3_600_000
 
-interface KeyPlace {
+interface KeyFiles {
   readonly store: Store
   readonly passphrase: string | undefined
   readonly random: Random
@@ -27,10 +27,10 @@ interface KeyPlace {
 
 /** Creates the key if it is wanted. One that exists is used in any case, because peers have pinned it. */
 export function openPostQuantumKey(
-  place: KeyPlace,
+  location: KeyFiles,
   wanted: 'off' | 'ml-dsa-65' | 'ml-dsa-87' = 'off',
 ): Promise<SigningKey | undefined> {
-  const provider = fileKeys(place)
+  const provider = fileKeys(location)
   return openOrMake(
     async () =>
       (await provider.open(label)) ??

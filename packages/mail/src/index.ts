@@ -4,7 +4,7 @@ export { isCancelledLetter, MailCancellation } from './mailbox/cancellation.ts'
 export { isExpiredLetter } from './mailbox/dead-letters.ts'
 export { directPath, isUnderused, sessionCarriage } from './mailbox/direct-path.ts'
 export { hides } from './mailbox/hidden-paths.ts'
-export type { MailJudge } from './mailbox/incoming.ts'
+export type { MailAuthorizer } from './mailbox/incoming.ts'
 export { mailPackMessagesMax, mailTtlMsMax, readMailsKeptMax } from './mailbox/limits.ts'
 export {
   decodeMail,
@@ -40,7 +40,7 @@ export {
   type ReadLimits,
   type ReceiptLevel,
   receiptLevels,
-  type UnreadPlace,
+  type UnreadPosition,
   type WantedReceipt,
 } from './mailbox/ports.ts'
 export { MailReader, type ReaderOptions, type TakenMail } from './mailbox/reader.ts'
@@ -67,8 +67,8 @@ export {
   type Parcel,
   parcelIdOf,
 } from './relay/parcel.ts'
-export { RecordBook } from './relay/record-book.ts'
 export { RecordSearch } from './relay/record-search.ts'
+export { PeerRecordStore } from './relay/record-store.ts'
 export { type SealedIntakeFault, takeSealedMail } from './relay/sealed-intake.ts'
 export { type SealedPathParts, sealedPath } from './relay/sealed-path.ts'
 export { anonymousSender, unwrapMail, wrapMail } from './relay/wrapped-mail.ts'

@@ -34,7 +34,7 @@ export type { AdapterOf, BuiltInFeature, PartsOf, SettingsOf } from './features/
 export { restingAnchors } from './health/anchor-lines.ts'
 export { restingCertificate } from './health/certificate-health.ts'
 export { type Contact, type Failure, isStop } from './health/contacts.ts'
-export { counted, judgeDisk, spanText } from './health/health-lines.ts'
+export { counted, diskHealth, spanText } from './health/health-lines.ts'
 export { certifiedKeyFault } from './health/post-quantum-lines.ts'
 export { restingHealth } from './health/resting-health.ts'
 export { attestationBypasses } from './health/void-settings/attested-roles.ts'

@@ -12,17 +12,17 @@ import {
 import type { AgentId, TrustStore } from '@myelin/identity'
 import type { Admission, Candidate } from '@myelin/session'
 
-export interface PeerJudgeParts {
+export interface PeerAuthorizerParts {
   readonly self: AgentId
   readonly trust: TrustStore
   readonly guard: Guard
   readonly log: SecurityLog
 }
 
-export class PeerJudge {
-  readonly #parts: PeerJudgeParts
+export class PeerAuthorizer {
+  readonly #parts: PeerAuthorizerParts
 
-  constructor(parts: PeerJudgeParts) {
+  constructor(parts: PeerAuthorizerParts) {
     this.#parts = parts
   }
 

@@ -16,7 +16,7 @@ import {
 import type { StreamTransport } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
 import { builtInMessageTypes } from '@myelin/wire'
-import { PeerJudge } from './admission.ts'
+import { PeerAuthorizer } from './admission.ts'
 import { BrowserAgent } from './browser-agent.ts'
 import { type Home, openHome } from './home/home.ts'
 import { OwnRecord } from './own-record.ts'
@@ -60,7 +60,7 @@ export interface PageParts {
   readonly fabric: Fabric
   readonly home: Home
   readonly guard: Guard
-  readonly judge: PeerJudge
+  readonly judge: PeerAuthorizer
   readonly logger: Logger
   /** What is added here is called before the fabric closes. */
   readonly ends: End[]
@@ -148,7 +148,7 @@ async function openParts(
   const log = new SecurityLog(clock, logger)
   const guard = new Guard({ clock, log, types, self: keys.agent, ...(policy && { policy }) })
   ends.push(() => guard.close())
-  const judge = new PeerJudge({ self: keys.agent, trust, guard, log })
+  const judge = new PeerAuthorizer({ self: keys.agent, trust, guard, log })
   const fabric = new Fabric({
     name,
     environment: environmentOf({ keys, logger, record, judge }),
@@ -173,7 +173,7 @@ async function openParts(
 
 interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger'> {
   readonly record: OwnRecord
-  readonly judge: PeerJudge
+  readonly judge: PeerAuthorizer
 }
 
 function environmentOf({ keys, logger, record, judge }: EnvironmentParts): SessionEnvironment {

@@ -2,7 +2,7 @@
 
 export { type Control, connectControl } from './control/control-client.ts'
 export type { ControlMethods } from './control/control-protocol.ts'
-export type { ControlHeard, ControlMail, ControlStatus } from './control/control-results.ts'
+export type { ControlMail, ControlReceived, ControlStatus } from './control/control-results.ts'
 export { localControl, serveControl } from './control/control-server.ts'
 export { knownName } from './control/known-name.ts'
 export { handlerPatienceMs } from './control/limits.ts'

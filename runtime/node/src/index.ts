@@ -45,11 +45,11 @@ export {
   checkFipsMode,
   confirmRestore,
   coreOf,
+  diskHealth,
   filesInUse,
   formatSettingValue,
   hasPassphrase,
   inMesh,
-  judgeDisk,
   type LoadedConfiguration,
   loadConfiguration,
   missingFiles,
@@ -81,9 +81,9 @@ export {
 } from '@myelin/config'
 export { configureLogger } from '@myelin/config/log-setup'
 export type {
-  ControlHeard,
   ControlMail,
   ControlMethods,
+  ControlReceived,
   ControlStatus,
   Daemon,
   DaemonOptions,

@@ -172,9 +172,9 @@ async function examineFirewall(ports: readonly number[]): Promise<Finding> {
 }
 
 async function examineDisk(folder: string): Promise<Finding> {
-  const { judgeDisk } = await import('@myelin/node')
+  const { diskHealth } = await import('@myelin/node')
   const { bavail, bsize } = await statfs(folder)
-  return judgeDisk(bavail * bsize, folder)
+  return diskHealth(bavail * bsize, folder)
 }
 
 /** Only systemd is asked; on other systems the answer is undefined. */

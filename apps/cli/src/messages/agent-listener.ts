@@ -3,7 +3,7 @@
 
 import type { CommandContext } from '@myelin/command'
 import { numberOption } from '@myelin/command'
-import type { ControlHeard, NodeAgent } from '@myelin/node'
+import type { ControlReceived, NodeAgent } from '@myelin/node'
 import {
   type DaemonOptionValues,
   isConfigured,
@@ -39,7 +39,7 @@ interface Listener<Message> extends Pick<Listening<Message>, 'next' | 'print'> {
 }
 
 /** Resolves after `--count` messages, or at the signal. */
-export async function runListener<Message extends ControlHeard>(
+export async function runListener<Message extends ControlReceived>(
   { options, environment, output, signal }: ListenerContext,
   { next, print, prepare }: Listener<Message>,
 ): Promise<void> {

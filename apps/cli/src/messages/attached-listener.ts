@@ -2,7 +2,7 @@
 
 import { base64urlDecode, emptyBytes, MyelinError } from '@myelin/base'
 import { type Output, printable, type ShownPayload, showPayload } from '@myelin/command'
-import type { ControlHeard } from '@myelin/node'
+import type { ControlReceived } from '@myelin/node'
 import { openDaemonControl } from '../agent/agent-control.ts'
 import type { AgentSettings } from '../agent/agent-home.ts'
 import type { AgentControl } from '../agent/command-calls.ts'
@@ -22,7 +22,7 @@ export interface Listening<Message> {
 }
 
 /** Returns false, without doing anything, if no daemon is running. Throws `CLI_INPUT` if the daemon ends first. */
-export async function listenToDaemon<Message extends ControlHeard>(
+export async function listenToDaemon<Message extends ControlReceived>(
   settings: AgentSettings,
   { output, signal, count = Number.POSITIVE_INFINITY, next, print }: Listening<Message>,
 ): Promise<boolean> {

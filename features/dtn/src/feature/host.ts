@@ -2,13 +2,13 @@
 
 import type { FeatureHost } from '@myelin/feature'
 import type { AgentId, PeerRecord } from '@myelin/identity'
-import type { RecordBook, RoutePreference } from '@myelin/mail'
+import type { PeerRecordStore, RoutePreference } from '@myelin/mail'
 import type { TlsIdentity } from '@myelin/transport'
 import type { BundleSettings } from './settings.ts'
 
 /** The part of the agent that seals and opens mail. */
 export interface BundleRelay {
-  readonly records: Pick<RecordBook, 'get' | 'learn'>
+  readonly records: Pick<PeerRecordStore, 'get' | 'learn'>
   recordOf(agent: AgentId): PeerRecord | undefined
   refusalOf(agent: AgentId): string | undefined
   take(sealed: Uint8Array): Promise<string | undefined>

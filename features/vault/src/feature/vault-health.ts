@@ -57,7 +57,7 @@ export async function copyLines(copy: VaultCopy, nowMs: number): Promise<readonl
   const late = claims.find(({ sinceMs }) => nowMs - sinceMs >= joinMs)
   if (late !== undefined) {
     const says = `the vault ${name} lacks changes that ${late.agent} says it has`
-    lines.push({ check: 'behind', state: 'warning', says, mend: reachMend(late.agent) })
+    lines.push({ check: 'behind', state: 'warning', says, mend: reachHint(late.agent) })
   }
   const members = exchange.members()
   for (const { agent, faults } of exchange.suspects()) {
@@ -77,7 +77,7 @@ function syncLines(copy: VaultCopy, nowMs: number): HealthLine[] {
   const sinceMs = Math.max(0, nowMs - (progress.comparedMs ?? sharedMs))
   const line = { check: 'sync', figures: { since_compared_seconds: Math.floor(sinceMs / 1000) } }
   const after = (ms: number, state: HealthLine['state']) => (nowMs - sharedMs < ms ? 'ok' : state)
-  const mend = reachMend(member)
+  const mend = reachHint(member)
   const trouble = (state: HealthLine['state'], fact: string, how = mend): HealthLine[] => [
     { ...line, state, says: `the vault ${name} ${fact}`, ...(state !== 'ok' && { mend: how }) },
   ]
@@ -117,7 +117,7 @@ function memberLines({ id, name, vault }: VaultCopy): HealthLine[] {
   return lines
 }
 
-function reachMend(member: string): string {
+function reachHint(member: string): string {
   return `copies meet by mail, or at once in a session; open one with: myelin request ${member} ping`
 }
 

@@ -144,9 +144,9 @@ export class AgentCertificates implements AsyncDisposable {
    * Returns why a peer of TLS is refused, or undefined. TLS cannot carry hybrid issuers, so those of
    * this agent's own chain may stand above the peer's certificate.
    */
-  judgeTls(peer: TlsPeer, isRequired: boolean): string | undefined {
+  verifyTls(peer: TlsPeer, isRequired: boolean): string | undefined {
     const chain = peer.chain.length === 0 ? [] : [...peer.chain, ...this.#hybridIssuers]
-    return this.peers.judgeTls({ ...peer, chain }, isRequired)
+    return this.peers.verifyTls({ ...peer, chain }, isRequired)
   }
 
   /**

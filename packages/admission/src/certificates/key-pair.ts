@@ -32,10 +32,10 @@ export function keyPairFault(certificate: NamedPem, key: NamedPem): string | und
     return `${key.name} ${keyProblem(secretText, key.path, cause)}`
   }
   if (own.checkPrivateKey(secret)) return undefined
-  const place = placeOf(secret, chain)
-  return place === undefined
+  const position = positionOf(secret, chain)
+  return position === undefined
     ? `the key in ${key.name} does not belong to the certificate in ${certificate.name}; name two files that belong together`
-    : `${certificate.name} has the certificate of the key in position ${place}; move it to the top, followed by its issuers`
+    : `${certificate.name} has the certificate of the key in position ${position}; move it to the top, followed by its issuers`
 }
 
 function textOf({ text }: NamedPem): string {
@@ -56,7 +56,7 @@ function keyProblem(text: string, path: string | undefined, cause: unknown): str
 }
 
 /** The position of a key's certificate in a chain, from 1. */
-function placeOf(key: KeyObject, chain: string): number | undefined {
+function positionOf(key: KeyObject, chain: string): number | undefined {
   const certificates = decodePemChain(chain)
   if (!certificates.ok) return undefined
   const index = certificates.value.findIndex((one) => new X509Certificate(one).checkPrivateKey(key))

@@ -23,7 +23,7 @@ export interface CertificateRefusal {
   readonly reason: string
 }
 
-export type CertificateJudgement =
+export type CertificateVerdict =
   | { readonly isValid: true; readonly certificate: VerifiedCertificate }
   | { readonly isValid: false; readonly refusal: CertificateRefusal }
 
@@ -60,7 +60,7 @@ export class PeerCertificates {
   judge(
     agent: AgentId,
     credentials: Pick<Credentials, 'chain' | 'ocsp'> | undefined,
-  ): CertificateJudgement {
+  ): CertificateVerdict {
     if (credentials === undefined) return refused('SESSION_CERTIFICATE', 'certificate_missing')
     const { chain, ocsp } = credentials
     const verified = this.#verifier.verify(chain, {
@@ -79,7 +79,7 @@ export class PeerCertificates {
   }
 
   /** The same for what the agent has signed earlier. It proves no key, so it admits no session. */
-  judgeExpired(agent: AgentId, { chain }: Pick<Credentials, 'chain'>): CertificateJudgement {
+  authorizeExpired(agent: AgentId, { chain }: Pick<Credentials, 'chain'>): CertificateVerdict {
     const verified = this.#verifier.verifyExpired(chain, { lacksLists: this.#parts.followLists })
     if (!verified.ok) return refused(codeOf(verified.fault), verified.fault)
     if (verified.value.agent !== agent)
@@ -93,15 +93,15 @@ export class PeerCertificates {
     const leaf = credentials?.chain[0]
     if (leaf === undefined || !mayNamePostQuantumKey(leaf)) return undefined
     if (credentials === undefined || !this.counts(credentials)) return undefined
-    const judgement = this.judge(agent, credentials)
-    return judgement.isValid ? certifiedKeyOf(judgement.certificate.path) : undefined
+    const decision = this.judge(agent, credentials)
+    return decision.isValid ? certifiedKeyOf(decision.certificate.path) : undefined
   }
 
   /**
    * For TLS: returns why a peer is refused, or undefined. If `isRequired` is false, clients may
    * come without a certificate.
    */
-  judgeTls({ chain, role, ocsp }: TlsPeer, isRequired: boolean): string | undefined {
+  verifyTls({ chain, role, ocsp }: TlsPeer, isRequired: boolean): string | undefined {
     if (chain.length === 0 && role === 'client' && !isRequired) return undefined
     const verified = this.#verifier.verify(chain, {
       purpose: role,
@@ -140,6 +140,6 @@ function listOf(ocsp: Uint8Array | undefined): readonly Uint8Array[] {
   return ocsp === undefined ? [] : [ocsp]
 }
 
-function refused(code: SessionErrorCode, reason: string): CertificateJudgement {
+function refused(code: SessionErrorCode, reason: string): CertificateVerdict {
   return { isValid: false, refusal: { code, reason } }
 }

@@ -13,16 +13,16 @@ export const nameForm: TextForm = {
 }
 
 const agentNameSays =
-  '1 to 64 letters, digits, ".", "_" or "-", such as worker-7, or such a name with its location: acme/east/worker-7'
+  '1 to 64 letters, digits, ".", "_" or "-", such as worker-7, or such a name with its segment: acme/east/worker-7'
 
 export const agentNameForm: TextForm = {
   // The limit is in bytes, as peers check it. Letters beyond ASCII have two to four bytes.
   pattern: /^.{1,64}$/su,
   says: agentNameSays,
   read: (written) => {
-    const places = written.split('/').map(readAgentName)
-    const name = places.join('/')
-    return places.includes(undefined) || utf8Encode(name).length > 64
+    const segments = written.split('/').map(readAgentName)
+    const name = segments.join('/')
+    return segments.includes(undefined) || utf8Encode(name).length > 64
       ? { problem: `${quote(written)} is not allowed`, expected: agentNameSays }
       : name
   },

@@ -7,7 +7,7 @@ import { mailReceiptsTypeName } from '@myelin/wire'
 import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
 import { batchHeadBytes, mailBytesOf } from './mail-codec.ts'
-import type { PathChoice, PathWish } from './path-choice.ts'
+import type { PathChoice, PathRequest } from './path-choice.ts'
 import { isUrgentPriority, type Mail, type MailPath, type MailStore } from './ports.ts'
 import type { Lane, Recipient } from './recipient.ts'
 
@@ -27,7 +27,7 @@ interface NextMails {
   readonly mails: readonly Mail[]
   readonly path: MailPath
   /** True if the sender asked for this path. */
-  readonly isWished: boolean
+  readonly isRequested: boolean
 }
 
 export class BatchChoice {
@@ -59,13 +59,13 @@ export class BatchChoice {
       const mails = this.#liveMails(lane)
       if (mails.length === 0) continue
       // Mail that waits for one path does not hold up other priorities.
-      const asked = wishOf(lane, mails)
+      const asked = requestedPathOf(lane, mails)
       const ruled = paths.ruled(agent, asked ?? 'auto')
-      const wish = ruled === 'auto' ? asked : ruled
+      const requested = ruled === 'auto' ? asked : ruled
       // Empty mails alone are not worth a pause, which would delay new mail on other paths.
-      isAny ||= !hides(wish) || mails.some(({ type }) => type !== '')
+      isAny ||= !hides(requested) || mails.some(({ type }) => type !== '')
       // A call to the recipient or its relays would show what the path hides.
-      if (!hides(wish)) recipient.needs ??= paths.need(agent)
+      if (!hides(requested)) recipient.needs ??= paths.need(agent)
       else if (!hides(asked)) {
         recipient.needs?.[Symbol.dispose]()
         recipient.needs = undefined
@@ -73,17 +73,17 @@ export class BatchChoice {
       const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
       const path = paths.choose(
         agent,
-        wish,
+        requested,
         bytes,
         lane.oversize?.faultsOf((mails[0] as Mail).sequence),
       )
-      if (path === undefined && wish !== undefined) paths.seek(agent, wish)
+      if (path === undefined && requested !== undefined) paths.seek(agent, requested)
       if (typeof path !== 'object') continue
       if (this.#giveUpRefused(lane, mails)) return 'given up'
       const fitting = this.#fitting(recipient, lane, mails, path)
       // The first mail was given up, so there is more to look at.
       if (fitting.length === 0) return 'given up'
-      return { lane, mails: fitting, path, isWished: wish !== undefined }
+      return { lane, mails: fitting, path, isRequested: requested !== undefined }
     }
     return isAny ? 'no path' : undefined
   }
@@ -150,7 +150,7 @@ export class BatchChoice {
 
   #withoutExpired(lane: Lane, mails: readonly Mail[]): readonly Mail[] {
     const nowMs = this.#parts.clock.wallMs()
-    const wish = wishOf(lane, mails)
+    const requested = requestedPathOf(lane, mails)
     let length = 0
     for (const mail of mails) {
       const withdrawn = lane.withdrawn?.get(mail.sequence)
@@ -160,7 +160,8 @@ export class BatchChoice {
         const before = mails.slice(0, length)
         return before.some(({ type }) => type !== '') ? before : []
       }
-      if (lane.wishes.size > 0 && mail.type !== '' && lane.wishes.get(mail.sequence) !== wish) break
+      if (lane.wishes.size > 0 && mail.type !== '' && lane.wishes.get(mail.sequence) !== requested)
+        break
       length += 1
     }
     return length === mails.length ? mails : mails.slice(0, length)
@@ -168,7 +169,7 @@ export class BatchChoice {
 }
 
 /** Empty mails take the path of the mail after them. Alone, they keep a path that hides their sender. */
-function wishOf({ wishes }: Lane, mails: readonly Mail[]): PathWish | undefined {
+function requestedPathOf({ wishes }: Lane, mails: readonly Mail[]): PathRequest | undefined {
   if (wishes.size === 0) return undefined
   const first =
     mails.find(({ type }) => type !== '') ?? mails.find(({ sequence }) => wishes.get(sequence))

@@ -72,10 +72,10 @@ export class MailCarrier {
         this.#pause(recipient, 'no path reaches the agent')
         break
       }
-      const { lane, path, isWished } = next
+      const { lane, path, isRequested } = next
       // A requested path does not tell which one is best. If it counted, two alternating paths
       // would repeat all mail forever.
-      if (!isWished && this.#changesPath(recipient)) continue
+      if (!isRequested && this.#changesPath(recipient)) continue
       const { mails, cursor } = withoutFlying(recipient.flights, next)
       lane.cursor = cursor
       if (mails.length === 0) continue

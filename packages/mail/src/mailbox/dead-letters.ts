@@ -6,7 +6,7 @@ import { redactUrls } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { hides, keepDeadPath, keptDeadPaths } from './hidden-paths.ts'
 import { expiredLettersMax } from './limits.ts'
-import type { PathWish } from './path-choice.ts'
+import type { PathRequest } from './path-choice.ts'
 import type { DeadLetter, MailPathName, MailStore } from './ports.ts'
 import { Tally } from './tally.ts'
 
@@ -40,7 +40,7 @@ export class DeadLetters {
   }
 
   /** `path` is the one that outgoing mail has asked for. */
-  bury({ detail, ...letter }: Omit<DeadLetter, 'number'>, path?: PathWish): void {
+  bury({ detail, ...letter }: Omit<DeadLetter, 'number'>, path?: PathRequest): void {
     if (isExpiredLetter(letter) && this.#expiredCount >= expiredLettersMax) this.#deleteOneExpired()
     const number = this.#store.bury(letter)
     this.#note({ ...letter, number })

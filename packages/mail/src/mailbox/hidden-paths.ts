@@ -2,14 +2,14 @@
 
 import type { Hiding } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { PathWish } from './path-choice.ts'
+import type { PathRequest } from './path-choice.ts'
 import { type MailPathName, type MailStore, mailPathNames } from './ports.ts'
 
 const answerPrefix = 'answer/'
 const deadPrefix = 'dead-way/'
 
 /** Whether a path hides who writes to whom. */
-export function hides(path: PathWish | undefined): path is MailPathName {
+export function hides(path: PathRequest | undefined): path is MailPathName {
   return path === 'mix' || path === 'onion' || path === 'circuit'
 }
 
@@ -17,9 +17,9 @@ export function hides(path: PathWish | undefined): path is MailPathName {
 export function ruledPath(
   hiding: Hiding | undefined,
   to: AgentId,
-  asked: PathWish,
+  asked: PathRequest,
   usual: MailPathName | undefined,
-): PathWish {
+): PathRequest {
   // Every other carrier would learn the id of the domain, which is its address.
   if (hiding?.routeTo(to) === 'dark') return asked === 'circuit' ? asked : 'direct'
   if (hides(asked)) return asked

@@ -37,7 +37,7 @@ export interface IncomingParts {
 }
 
 /** Decides whether a mail is accepted: `none` means that its sender may send the type. */
-export type MailJudge = (type: string, bytes: number) => ReceiptReason
+export type MailAuthorizer = (type: string, bytes: number) => ReceiptReason
 
 export interface MailCounts {
   accepted: number
@@ -62,7 +62,7 @@ export class IncomingMail {
    */
   async take(
     batch: MailBatch,
-    judge: MailJudge,
+    authorizer: MailAuthorizer,
     repeated: (bytes: number) => boolean = () => true,
   ): Promise<Uint8Array> {
     const { store } = this.#parts
@@ -79,7 +79,7 @@ export class IncomingMail {
       if (mail.sequence < lane.next || lane.held.has(mail.sequence))
         return this.#takeAgain(lane, mail, repeated)
       // No mail overtakes one of its batch: a power failure of the sender may still take that one.
-      const reason = lane === crowded ? 'full' : this.#take(lane, mail, judge)
+      const reason = lane === crowded ? 'full' : this.#take(lane, mail, authorizer)
       if (reason === 'full') crowded = lane
       return reason
     })
@@ -108,9 +108,9 @@ export class IncomingMail {
   }
 
   /** Returns why a new mail is not stored, or `none`. */
-  #take(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {
+  #take(lane: InboxLane, mail: Mail, authorizer: MailAuthorizer): ReceiptReason {
     const { sequence } = mail
-    const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, judge)
+    const reason = lane.refusals.get(sequence) ?? this.#objection(lane, mail, authorizer)
     // Without its refusal, a repeated mail would count as stored. So if there is no room for another
     // one, the mail waits until its sender knows the earlier ones.
     const isCrowded = reason !== 'none' && lane.refusals.size >= mailRefusalsMax + mailHeldMax
@@ -131,7 +131,7 @@ export class IncomingMail {
     return reason
   }
 
-  #objection(lane: InboxLane, mail: Mail, judge: MailJudge): ReceiptReason {
+  #objection(lane: InboxLane, mail: Mail, authorizer: MailAuthorizer): ReceiptReason {
     const { type, payload, sequence, createdMs, expiresMs } = mail
     const { quota, store } = this.#parts
     const isEarly = sequence > lane.next
@@ -141,7 +141,7 @@ export class IncomingMail {
     if (type === mailReceiptsTypeName)
       return !isEarly || quota.hasRoomToHold(lane.from, payload.length) ? 'none' : 'full'
     if (expiresMs <= this.#parts.clock.wallMs() || createdMs <= lane.sinceMs) return 'expired'
-    const reason = judge(type, payload.length)
+    const reason = authorizer(type, payload.length)
     if (reason !== 'none') return reason
     // A mail that does not fit an empty inbox will never find room.
     if (payload.length > quota.mailBytesMax) return 'payload-invalid'

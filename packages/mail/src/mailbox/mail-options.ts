@@ -4,7 +4,7 @@ import { is, type OptionRules } from '@myelin/base/options'
 import { FabricError } from '@myelin/connections'
 import type { Priority } from '@myelin/session'
 import * as limits from './limits.ts'
-import type { PathWish } from './path-choice.ts'
+import type { PathRequest } from './path-choice.ts'
 import { mailPathNames, mailPriorities, receiptLevels, type WantedReceipt } from './ports.ts'
 
 /** Options for one mail. */
@@ -15,7 +15,7 @@ export interface MailOptions {
    * The path that the mail takes, and waits for if necessary. By default it is the best one that
    * reaches the recipient.
    */
-  readonly path?: PathWish | undefined
+  readonly path?: PathRequest | undefined
   readonly priority?: Priority | undefined
   /** After this time the mail expires, in ms: 30 days at most. By default it never does. */
   readonly ttlMs?: number | undefined

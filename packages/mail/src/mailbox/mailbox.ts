@@ -10,7 +10,7 @@ import type { SenderFilter } from './backlog.ts'
 import { type Contents, type MailboxParts, readContents } from './contents.ts'
 import { explainMail, nextPathsOf } from './explanation.ts'
 import { keepAnswerPath, keptAnswerPaths, ruledPath } from './hidden-paths.ts'
-import type { MailCounts, MailJudge } from './incoming.ts'
+import type { MailAuthorizer, MailCounts } from './incoming.ts'
 import { answerPathsMax, mailNeverMs } from './limits.ts'
 import type { MailOptions } from './mail-options.ts'
 import { OwnMail } from './own-mail.ts'
@@ -303,10 +303,10 @@ export class Mailbox {
    */
   async take(
     batch: MailBatch,
-    judge: MailJudge,
+    authorizer: MailAuthorizer,
     repeated?: (bytes: number) => boolean,
   ): Promise<Uint8Array> {
-    const receipts = await this.#contents.incoming.take(batch, judge, repeated)
+    const receipts = await this.#contents.incoming.take(batch, authorizer, repeated)
     // What was taken is durable, so its handlers may start as soon as the receipts have left.
     atEndOfTurn(this.#parts.clock, () => this.#contents.mailDispatcher.pump())
     return receipts

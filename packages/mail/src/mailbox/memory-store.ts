@@ -16,7 +16,7 @@ import {
   mailPriorities,
   type OutboxLane,
   type ReadLimits,
-  type UnreadPlace,
+  type UnreadPosition,
 } from './ports.ts'
 
 interface Lane extends LaneName {
@@ -132,8 +132,8 @@ export class MemoryMailStore implements MailStore {
   }
 
   unreadTypes(): readonly string[] {
-    const places = [...this.#unread].filter(([, mails]) => mails.size > 0)
-    return [...new Set(places.map(([place]) => place.slice(place.indexOf(' ') + 1)))].sort()
+    const positions = [...this.#unread].filter(([, mails]) => mails.size > 0)
+    return [...new Set(positions.map(([place]) => place.slice(place.indexOf(' ') + 1)))].sort()
   }
 
   unreadUse(): readonly InboxUse[] {
@@ -146,7 +146,7 @@ export class MemoryMailStore implements MailStore {
     return [...uses].map(([from, use]) => ({ from, ...use }))
   }
 
-  unread({ type, priority, after }: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
+  unread({ type, priority, after }: UnreadPosition, limits: ReadLimits): readonly InboxMail[] {
     const taken = new Taken<InboxMail>(limits)
     for (const mail of this.#unread.get(`${priority} ${type}`)?.values() ?? [])
       if (mail.cursor > after && !(this.#isDurable(mail) && taken.take(mail))) break
@@ -194,9 +194,9 @@ export class MemoryMailStore implements MailStore {
 
   #keep(mail: InboxMail): void {
     this.#inbox.set(mail.cursor, { mail, isRead: false })
-    const place = `${mail.priority} ${mail.type}`
-    const unread = this.#unread.get(place) ?? new Map()
-    this.#unread.set(place, unread.set(mail.cursor, mail))
+    const position = `${mail.priority} ${mail.type}`
+    const unread = this.#unread.get(position) ?? new Map()
+    this.#unread.set(position, unread.set(mail.cursor, mail))
   }
 
   #markRead(kept: { readonly mail: InboxMail; isRead: boolean }): void {

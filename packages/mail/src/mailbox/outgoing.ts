@@ -15,7 +15,7 @@ import * as limits from './limits.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { MailTraces } from './mail-traces.ts'
-import type { PathChoice, PathWish } from './path-choice.ts'
+import type { PathChoice, PathRequest } from './path-choice.ts'
 import type { DeadLetter, Mail, MailStore } from './ports.ts'
 import { type Receipt, reaches } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
@@ -121,7 +121,9 @@ export class OutgoingMail {
   }
 
   /** The oldest unconfirmed mail for an agent, and the path that it has to take. */
-  oldestFor(agent: AgentId): { readonly createdMs: number; readonly wish: PathWish } | undefined {
+  oldestFor(
+    agent: AgentId,
+  ): { readonly createdMs: number; readonly wish: PathRequest } | undefined {
     const { store } = this.#parts
     const firsts = (this.#recipients.get(agent)?.lanes ?? []).flatMap((lane) =>
       store
@@ -196,7 +198,7 @@ export class OutgoingMail {
    * Posts a dead letter again, under its idempotency key, so that a repeated call is still the same
    * mail. If that is refused, it throws before it returns.
    */
-  revive({ peer, mail }: DeadLetter, path: PathWish | undefined): Promise<unknown> {
+  revive({ peer, mail }: DeadLetter, path: PathRequest | undefined): Promise<unknown> {
     const { type, payload, priority } = mail
     const use = mail.isKeyed ? this.#keys.useOf(peer, mail) : undefined
     if (use === 'sent again') return this.#parts.store.settled()
@@ -239,7 +241,7 @@ export class OutgoingMail {
   /** Sends receipts back, without waiting for an answer. */
   postReceipts(
     to: AgentId,
-    { type, path }: { readonly type: string; readonly path?: PathWish | undefined },
+    { type, path }: { readonly type: string; readonly path?: PathRequest | undefined },
     payload: Uint8Array,
   ): void {
     if (this.#parts.isRemoved?.(to) === true) return

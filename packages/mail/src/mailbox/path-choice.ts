@@ -10,7 +10,7 @@ import type { MailPath, MailPathName, PathState } from './ports.ts'
 import { usualCostOf } from './usual-costs.ts'
 
 /** The name of a path, or `auto` for the best one that is open. */
-export type PathWish = MailPathName | 'auto'
+export type PathRequest = MailPathName | 'auto'
 
 /**
  * The paths that `auto` uses, the usually best first. Slow paths are used only if a message asks for
@@ -35,7 +35,7 @@ export interface PathExplanation {
 }
 
 /** The path that mail to an agent has to take instead of the one that it asks for. */
-type PathRule = (agent: AgentId, asked: PathWish) => PathWish
+type PathRule = (agent: AgentId, asked: PathRequest) => PathRequest
 
 export class PathChoice {
   /** Every choice asks it, so it also holds for mail that has waited since before the rule. */
@@ -67,7 +67,7 @@ export class PathChoice {
   /** Returns `wait` if a path is about to open that is better than all open ones. */
   choose(
     agent: AgentId,
-    asked: PathWish = 'auto',
+    asked: PathRequest = 'auto',
     bytes = usualMailBytes,
     leftOut?: PathFaults,
   ): MailPath | 'wait' | undefined {
@@ -87,7 +87,7 @@ export class PathChoice {
   }
 
   /** Whether `wanted` allows a path besides these that is open, or may open later. */
-  hasOther(agent: AgentId, wanted: PathWish | undefined, leftOut: PathFaults): boolean {
+  hasOther(agent: AgentId, wanted: PathRequest | undefined, leftOut: PathFaults): boolean {
     return this.#allowed(agent, wanted).some(
       (path) =>
         !leftOut.has(path) && (path.reaches(agent).isOpen || path.mayOpen?.(agent) !== false),
@@ -95,7 +95,7 @@ export class PathChoice {
   }
 
   /** Throws `FABRIC_HIDDEN` if the rule forbids a path. A session with a hidden peer counts as direct. */
-  requireAllowed(agent: AgentId, asked: PathWish): void {
+  requireAllowed(agent: AgentId, asked: PathRequest): void {
     const ruled = this.ruled(agent, asked)
     if (asked === 'auto' || ruled === asked || (asked === 'direct' && ruled === 'circuit')) return
     throw hiddenError(`the path "${asked}" would show what is hidden about this peer; leave it out`)
@@ -112,7 +112,7 @@ export class PathChoice {
   }
 
   /** Why none of the paths that `wanted` allows is open. Undefined if one is. */
-  obstacle(agent: AgentId, asked: PathWish, faults?: PathFaults): string | undefined {
+  obstacle(agent: AgentId, asked: PathRequest, faults?: PathFaults): string | undefined {
     if (agent === this.#own?.agent) return undefined
     const wanted = this.ruled(agent, asked)
     const states = this.#allowed(agent, wanted).map((path) => stateOf(path, agent, faults))
@@ -130,7 +130,7 @@ export class PathChoice {
   }
 
   /** Tells the paths of a name that mail waits for them. */
-  seek(agent: AgentId, wanted: PathWish): void {
+  seek(agent: AgentId, wanted: PathRequest): void {
     for (const path of this.#allowed(agent, wanted)) if (path.name === wanted) path.seek?.(agent)
   }
 
@@ -146,7 +146,7 @@ export class PathChoice {
   }
 
   /** A path that has failed for the waiting mail is not called open. */
-  explain(agent: AgentId, asked: PathWish = 'auto', faults?: PathFaults): PathExplanation {
+  explain(agent: AgentId, asked: PathRequest = 'auto', faults?: PathFaults): PathExplanation {
     const wanted = this.ruled(agent, asked)
     const ranked = this.#ranked(agent, usualMailBytes)
     const paths = [...new Set([...ranked, ...this.#paths])].map((path) => {
@@ -186,7 +186,7 @@ export class PathChoice {
     return this.ruled(agent, name) === name
   }
 
-  #allowed(agent: AgentId, asked: PathWish = 'auto'): MailPath[] {
+  #allowed(agent: AgentId, asked: PathRequest = 'auto'): MailPath[] {
     const wanted = this.ruled(agent, asked)
     return this.#paths.filter(({ name }) =>
       wanted === 'auto' ? automatic.includes(name) : name === wanted,

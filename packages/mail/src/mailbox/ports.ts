@@ -205,7 +205,7 @@ export interface ReadLimits {
 }
 
 /** Where reading continues: after a cursor, among mails of one type and priority. */
-export interface UnreadPlace {
+export interface UnreadPosition {
   readonly type: string
   readonly priority: Priority
   /** Mails with a cursor above this one are returned. */
@@ -286,7 +286,7 @@ export interface MailStore {
    * Returns unread mails of a place in order, and at least one if there is any. Only durable mails
    * are returned.
    */
-  unread(place: UnreadPlace, limits: ReadLimits): readonly InboxMail[]
+  unread(position: UnreadPosition, limits: ReadLimits): readonly InboxMail[]
   /** Marks a mail as read. Returns false if it was read already or does not exist. */
   finish(cursor: number): boolean
   /** Returns mails after a cursor, including read ones as long as they are kept. */

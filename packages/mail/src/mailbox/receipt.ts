@@ -111,17 +111,17 @@ function encodeReceipt(batch: ReceiptBatch, index: number): Uint8Array {
   const node = (level: number, at: number) => levels[level]?.[at] as Uint8Array
   const proof = proveMerkleRange({ node }, { start: index, end: index + 1, size })
   const leaf = encodeLeaf(entries[index] as ReceiptEntry, batch)
-  const place = new Uint8Array(5)
-  const view = new DataView(place.buffer)
+  const position = new Uint8Array(5)
+  const view = new DataView(position.buffer)
   view.setUint16(0, index)
   view.setUint16(2, size)
-  place[4] = proof.length
+  position[4] = proof.length
   return concatBytes(
     Uint8Array.of(version),
     publicKeyOf(signer),
     leaf.subarray(entryBytes),
     leaf.subarray(0, entryBytes),
-    place,
+    position,
     ...proof,
     signature,
   )
@@ -234,7 +234,7 @@ export function reaches(level: ReceiptLevel, wanted: ReceiptLevel): boolean {
   return level === wanted || ranks[level] > ranks[wanted]
 }
 
-interface Place {
+interface Position {
   readonly index: number
   readonly size: number
   readonly proof: readonly Uint8Array[]
@@ -243,7 +243,7 @@ interface Place {
 /**
  * The root to which a proof leads (RFC 9162 §2.1.3.2); undefined if the proof has the wrong length.
  */
-function rootOf(leafHash: Uint8Array, { index, size, proof }: Place): Uint8Array | undefined {
+function rootOf(leafHash: Uint8Array, { index, size, proof }: Position): Uint8Array | undefined {
   if (index >= size) return undefined
   let hash = leafHash
   let at = index

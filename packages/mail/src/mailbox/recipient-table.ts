@@ -4,9 +4,9 @@
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import { mailRecipientsIdle, mailRecipientsMax } from './limits.ts'
+import { storedRequests } from './path-requests.ts'
 import { type MailStore, mailPriorities } from './ports.ts'
 import { adoptLane, laneOf, type Recipient, recipientOf, releaseRecipient } from './recipient.ts'
-import { keptWishes } from './wishes.ts'
 
 export class RecipientTable {
   readonly #store: MailStore
@@ -18,7 +18,7 @@ export class RecipientTable {
     this.#store = store
     for (const lane of store.outboxLanes())
       if (lane.messages > 0) adoptLane(this.take(lane.to), lane)
-    for (const { to, priority, sequence, path } of keptWishes(store))
+    for (const { to, priority, sequence, path } of storedRequests(store))
       laneOf(this.take(to), priority).wishes.set(sequence, path)
   }
 

@@ -6,6 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Flight } from './flights.ts'
 import { mailIdBytes } from './mail-codec.ts'
 import type { OversizeMails, PathFaults } from './path-faults.ts'
+import { PathRequests } from './path-requests.ts'
 import {
   type LaneName,
   type Mail,
@@ -18,7 +19,6 @@ import {
 } from './ports.ts'
 import type { Receipt } from './receipt.ts'
 import { mailDigest } from './receipts.ts'
-import { Wishes } from './wishes.ts'
 
 /** A caller that waits until a mail has reached a level. */
 export interface Waiter {
@@ -72,7 +72,7 @@ export interface Lane extends LaneName {
   /** Mails that have left and for which further receipts are expected. */
   readonly marks: TransientMap<number, Mark>
   /** Requested paths of mails that should not take the best one. */
-  readonly wishes: Wishes
+  readonly wishes: PathRequests
   /** The remaining attempts of mails that have a limit. */
   readonly retries: Map<number, number>
   /** The numbers of empty mails, which were given up or lost in a crash. */
@@ -122,7 +122,7 @@ export function recipientOf(agent: AgentId, store: MailStore): Recipient {
       left: floor - 1,
       waiters: new TransientMap<number, Waiter[]>(),
       marks: new TransientMap<number, Mark>(),
-      wishes: new Wishes(name, store),
+      wishes: new PathRequests(name, store),
       retries: new Map(),
     }
   })

@@ -5,8 +5,16 @@ import { mailIdBytes } from './mail-codec.ts'
 import type { Mail } from './ports.ts'
 
 /** Returns a mail that was given up, with this number. Without it, its recipient would hold back later ones. */
-export function standInMail(place: Pick<Mail, 'priority' | 'sequence'>, random: Random): Mail {
+export function standInMail(position: Pick<Mail, 'priority' | 'sequence'>, random: Random): Mail {
   const id = random.fill(new Uint8Array(mailIdBytes))
   const times = { createdMs: 1, expiresMs: 1 }
-  return { ...place, ...times, id, type: '', receipt: 'none', isKeyed: false, payload: emptyBytes }
+  return {
+    ...position,
+    ...times,
+    id,
+    type: '',
+    receipt: 'none',
+    isKeyed: false,
+    payload: emptyBytes,
+  }
 }

@@ -111,10 +111,10 @@ export class TypeQueue {
   #read(priority: number, messagesMax: number): readonly InboxMail[] {
     const { type, given } = this
     const bounds = { messagesMax, bytesMax: mailBatchBytesMax }
-    const place = { type, priority: mailPriorities[priority] as Mail['priority'] }
+    const position = { type, priority: mailPriorities[priority] as Mail['priority'] }
     for (;;) {
       const after = this.#positions[priority] as number
-      const mails = this.#parts.store.unread({ ...place, after }, bounds)
+      const mails = this.#parts.store.unread({ ...position, after }, bounds)
       const last = mails.at(-1)
       if (last === undefined || given.size === 0) return mails
       // Mails that were delivered before the store failed are skipped.

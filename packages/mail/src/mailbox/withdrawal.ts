@@ -8,7 +8,7 @@ import { MailCancellation } from './cancellation.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { hides } from './hidden-paths.ts'
 import * as limits from './limits.ts'
-import type { PathWish } from './path-choice.ts'
+import type { PathRequest } from './path-choice.ts'
 import type { Mail, MailStore } from './ports.ts'
 import type { ReceiptIntake } from './receipt-intake.ts'
 import { forgetMail, type Lane, type Recipient } from './recipient.ts'
@@ -65,7 +65,7 @@ export class Withdrawal {
     return buried
   }
 
-  #bury(peer: AgentId, mail: Mail, error: Error, path?: PathWish): void {
+  #bury(peer: AgentId, mail: Mail, error: Error, path?: PathRequest): void {
     const { message: reason, cause } = error
     const isExplained = error instanceof MailCancellation && Object(cause).message !== reason
     const detail = isExplained ? exceptionFields(cause).reason : undefined

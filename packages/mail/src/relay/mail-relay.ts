@@ -53,7 +53,7 @@ export interface RelayCounts {
   unwanted: number
 }
 
-interface Place {
+interface Position {
   readonly to: AgentId
   readonly from: AgentId
   readonly priority: Priority
@@ -79,7 +79,7 @@ export class MailRelay {
   readonly #parts: MailRelayParts
   #quota: RelayQuota
   /** Parcels by sender, recipient and id. */
-  readonly #places = new Map<string, Place>()
+  readonly #places = new Map<string, Position>()
   /** The next number of each lane that has parcels. */
   readonly #next = new Map<string, number>()
   readonly #running = new Set<AgentId>()
@@ -281,9 +281,9 @@ export class MailRelay {
     this.#remember({ from, to, priority, sequence, bytes: payload.length }, id)
   }
 
-  #remember(place: Place, id: Uint8Array): void {
-    this.#places.set(keyOf(place.from, place.to, id), place)
-    this.#quota.count(place.from, place.to, place.bytes, 1)
+  #remember(position: Position, id: Uint8Array): void {
+    this.#places.set(keyOf(position.from, position.to, id), position)
+    this.#quota.count(position.from, position.to, position.bytes, 1)
   }
 
   #dropExpired(): void {

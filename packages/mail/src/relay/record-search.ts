@@ -4,11 +4,11 @@
 import { type Clock, emptyBytes } from '@myelin/base'
 import { type AgentId, decodePeerRecord } from '@myelin/identity'
 import { recordRenewalMs, recordSearchMs, recordsKeptMax } from './limits.ts'
-import type { RecordBook } from './record-book.ts'
+import type { PeerRecordStore } from './record-store.ts'
 
 /** The parts of a record search. */
 export interface RecordSearchParts {
-  readonly book: RecordBook
+  readonly book: PeerRecordStore
   readonly clock: Clock
   /** Asks peers that may know the record. The result is verified. */
   ask(agent: AgentId): Promise<Uint8Array | undefined>

@@ -12,7 +12,7 @@ import {
   type SealedMailFault,
 } from '@myelin/identity'
 import { mailReceiptsTypeName, mailTypeName } from '@myelin/wire'
-import type { MailJudge } from '../mailbox/incoming.ts'
+import type { MailAuthorizer } from '../mailbox/incoming.ts'
 import { decodeMailBatch, type MailFault } from '../mailbox/mail-codec.ts'
 import type { Mailbox } from '../mailbox/mailbox.ts'
 import { openReceipts } from '../mailbox/receipts.ts'
@@ -27,7 +27,7 @@ export interface SealedIntakeParts {
    * Returns the permissions for mail of an agent that may not be connected; undefined for an
    * unknown agent. `isAnswer` means that the mail contains only receipts.
    */
-  judgeOf(from: AgentId, isAnswer: boolean): MailJudge | undefined
+  judgeOf(from: AgentId, isAnswer: boolean): MailAuthorizer | undefined
 }
 
 /** Why encrypted mail was not accepted. */
@@ -61,9 +61,9 @@ export async function takeSealedMail(
   const from = agentIdOf(opened.value.from)
   if (batch.value.from !== from || batch.value.to !== self) return err('mail_addresses')
   const isAnswer = batch.value.mails.every((mail) => mail.type === mailReceiptsTypeName)
-  const judge = judgeOf(from, isAnswer)
-  if (judge === undefined) return err('mail_stranger')
-  const receipts = await mailbox.take(batch.value, judge)
+  const authorizer = judgeOf(from, isAnswer)
+  if (authorizer === undefined) return err('mail_stranger')
+  const receipts = await mailbox.take(batch.value, authorizer)
   const answers = openReceipts(receipts)
   if (answers.ok && answers.value.entries.some(({ reason }) => reason === 'full'))
     return err('mail_no_room')

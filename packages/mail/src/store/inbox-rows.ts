@@ -156,8 +156,8 @@ export class InboxRows {
       )
       return
     }
-    const place = [queue, run.last]
-    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor = ?', place)
+    const position = [queue, run.last]
+    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor = ?', position)
     const before = { ...run, last: from - 1 }
     this.#addUnread(queue, before, this.#bytesOf(before))
     const behind = { ...run, first: to + 1 }

@@ -16,7 +16,7 @@ import type {
   Mail,
   MailStore,
   ReadLimits,
-  UnreadPlace,
+  UnreadPosition,
 } from '../mailbox/ports.ts'
 import { MailDatabase } from './mail-database.ts'
 
@@ -211,8 +211,8 @@ export class LastingMailStore implements MailStore {
     return this.#store.unreadUse()
   }
 
-  unread(place: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
-    return this.#store.unread(place, limits)
+  unread(position: UnreadPosition, limits: ReadLimits): readonly InboxMail[] {
+    return this.#store.unread(position, limits)
   }
 
   finish(cursor: number): boolean {

@@ -19,7 +19,7 @@ import type {
   MailStore,
   OutboxLane,
   ReadLimits,
-  UnreadPlace,
+  UnreadPosition,
 } from '../mailbox/ports.ts'
 import { DeadRows } from './dead-rows.ts'
 import { MailTables, openingError } from './mail-tables.ts'
@@ -190,8 +190,8 @@ export class MailDatabase implements MailStore {
     return this.#inbox.unreadUse()
   }
 
-  unread(place: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
-    return this.#inbox.unread(place, limits)
+  unread(position: UnreadPosition, limits: ReadLimits): readonly InboxMail[] {
+    return this.#inbox.unread(position, limits)
   }
 
   finish(cursor: number): boolean {

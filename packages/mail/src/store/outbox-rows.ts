@@ -141,16 +141,16 @@ export class OutboxRows {
     const [last, messages] = row.map(Number) as [number, number]
     const first = last - messages + 1
     if (first > at || (first >= from && last <= to)) return
-    const place = [lane, last]
+    const position = [lane, last]
     const [found] = this.#database.rows(
       'SELECT mail, checksum FROM outbox WHERE lane = ? AND sequence = ?',
-      place,
+      position,
     )
     const mails = unpack(this.#database, found?.[0])
     const kept = mails.filter(({ sequence }) => sequence < from || sequence > to)
     // If mails left one by one, the rest of the row would be written again each time.
     const isTogether = kept.length <= mails.length * keptShareMax
-    this.#database.run('DELETE FROM outbox WHERE lane = ? AND sequence = ?', place)
+    this.#database.run('DELETE FROM outbox WHERE lane = ? AND sequence = ?', position)
     this.write()
     for (const mail of kept) {
       this.add(lane, mail)

@@ -10,7 +10,7 @@ import {
   type Mail,
   mailPriorities,
   type ReadLimits,
-  type UnreadPlace,
+  type UnreadPosition,
 } from '../mailbox/ports.ts'
 import { type Finished, InboxRows, type QueuedMail } from './inbox-rows.ts'
 import { runsOf, takeWithin } from './mail-ranges.ts'
@@ -81,7 +81,7 @@ export class StoredInbox {
     })
   }
 
-  unread({ type, priority, after }: UnreadPlace, limits: ReadLimits): readonly InboxMail[] {
+  unread({ type, priority, after }: UnreadPosition, limits: ReadLimits): readonly InboxMail[] {
     if (!this.#types.has(type)) return []
     const queue = this.#types.number(type) * 4 + mailPriorities.indexOf(priority)
     const recent = this.#recentOf(queue)

@@ -42,8 +42,8 @@ export async function readManifest(folder: string): Promise<BackupManifest> {
   try {
     value = JSON.parse(await readFile(join(folder, manifestName), 'utf8'))
   } catch (cause) {
-    const mend = 'name a folder that "myelin backup" created'
-    throw backupError(`${folder} is not a backup; ${mend}`, cause)
+    const hint = 'name a folder that "myelin backup" created'
+    throw backupError(`${folder} is not a backup; ${hint}`, cause)
   }
   const isKnown = value?.format === 'myelin-backup' && (value.version === 1 || value.version === 2)
   if (isKnown && isWhole(value as BackupManifest)) return value as BackupManifest

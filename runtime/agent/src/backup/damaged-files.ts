@@ -11,7 +11,7 @@ import { builtInFeatures, ownStores } from '../features/feature-list.ts'
 import { damageLine } from '../health/store-lines.ts'
 import { filesInUseName } from './files-in-use.ts'
 import { databaseName, namesIn, unlessGone } from './home-files.ts'
-import { type FilePlace, placeOf } from './inner-homes.ts'
+import { type FileLocation, placeOf } from './inner-homes.ts'
 import { threadCode } from './verify-thread-code.ts'
 
 export interface DamagedFile {
@@ -72,7 +72,7 @@ export async function damagedFileLines(
 
 async function damageOfFile(
   path: string,
-  { name, store }: FilePlace,
+  { name, store }: FileLocation,
 ): Promise<Pick<DamagedFile, 'reason' | 'advice'> | undefined> {
   // The other folders hold files of the user, or what was set aside.
   const isInUse = /^(?:keys\/)?[^/]+$/.test(name)

@@ -3,7 +3,7 @@
 
 import { type FeatureStore, isInStore } from '@myelin/feature'
 
-export interface FilePlace {
+export interface FileLocation {
   /** The innermost home of the file, such as `dark/shop/`. Empty for the outermost. */
   readonly home: string
   /** The path in that home. */
@@ -12,7 +12,7 @@ export interface FilePlace {
 }
 
 /** Takes a path with slashes in the outermost home. */
-export function placeOf(path: string, stores: readonly FeatureStore[]): FilePlace {
+export function placeOf(path: string, stores: readonly FeatureStore[]): FileLocation {
   for (let home = '', name = path; ; name = path.slice(home.length)) {
     const store = stores.find((one) => isInStore(one, name))
     const end = store?.holdsHomes ? name.indexOf('/', store.path.length + 1) : -1

@@ -55,13 +55,13 @@ export async function readOriginalSettings(
 export async function carryOverSettings(
   home: string,
   later: OriginalSettings,
-  places: readonly (string | undefined)[],
+  locations: readonly (string | undefined)[],
 ): Promise<CarriedOver> {
   const doubts: string[] = []
   for (const [at, { path, digest }] of later.files.entries()) {
-    const place = places[at]
-    if (place !== undefined && digest !== null && digest !== (await digestOf(place)))
-      doubts.push(`${path} has changed since the backup; compare it with ${place}.`)
+    const location = locations[at]
+    if (location !== undefined && digest !== null && digest !== (await digestOf(location)))
+      doubts.push(`${path} has changed since the backup; compare it with ${location}.`)
   }
   const count = await carryOverRequirements(home, later, doubts).catch((error) => {
     doubts.push(`The requirements of the original were not carried over: ${describeError(error)}.`)

@@ -40,10 +40,10 @@ import { applyRestoreEffects, endAuditLog, setAside } from './restore-effects.ts
 import { keepHolds, keepTodo } from './restore-todo.ts'
 import {
   describeKept,
-  keptPlaceOf,
   putBack,
   settingsFolder,
   settingsPrefix,
+  storedPathOf,
 } from './saved-settings.ts'
 
 /** The names that version 0.1 used. */
@@ -138,11 +138,11 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredFo
     throw backupError(`cannot restore ${from}: ${describeError(cause)}`, cause)
   })
   // Only a restore that has succeeded changes anything outside its folder.
-  const places: (string | undefined)[] = []
-  for (const setting of settings) places.push(await putBack(folder, setting))
-  const kept = settings.filter((_, at) => places[at] === undefined)
+  const locations: (string | undefined)[] = []
+  for (const setting of settings) locations.push(await putBack(folder, setting))
+  const kept = settings.filter((_, at) => locations[at] === undefined)
   if (later !== undefined) {
-    const { count, doubts, notes } = await carryOverSettings(folder, later, places)
+    const { count, doubts, notes } = await carryOverSettings(folder, later, locations)
     effects = {
       todo: [...effects.todo, ...notes],
       trustTodo: [...effects.trustTodo, ...doubts.map((doubt) => `${doubt} ${heldUntilDone}`)],
@@ -151,7 +151,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredFo
     if (doubts.length === 0) await keepHolds(folder, holds)
   }
   if (later !== undefined || kept.length < settings.length) await keep(folder, effects, kept)
-  const done = places.filter((place) => place !== undefined)
+  const done = locations.filter((location) => location !== undefined)
   return { ...manifest, ...effects, todo: todoWith(effects, kept), putBack: done }
 }
 
@@ -178,7 +178,7 @@ async function copyFiles(
   // An earlier restore may have left some.
   await setAside(partial, settingsFolder)
   for (const setting of manifest.settings ?? [])
-    await copy(setting.file, keptPlaceOf(partial, setting))
+    await copy(setting.file, storedPathOf(partial, setting))
 }
 
 async function renewHomes(
@@ -275,16 +275,16 @@ async function renewOwnStores(
   folder: string,
   parts: { readonly clock: Clock; readonly random: Random },
 ): Promise<void> {
-  const place = (name: string) => join(folder, name)
-  const has = (name: string) => existsSync(place(name))
+  const location = (name: string) => join(folder, name)
+  const has = (name: string) => existsSync(location(name))
   if (has(registerName)) {
     const { renewRegister } = await import('@myelin/authority')
-    await renewRegister(place(registerName))
+    await renewRegister(location(registerName))
   }
   await endAuditLog(folder)
-  if (has(homeDatabaseName)) closeTokens(place(homeDatabaseName))
-  if (has('mail/mail.db')) await renewMailbox(place('mail/mail.db'), parts)
-  if (has('mail/relay.db')) renewEpoch(place('mail/relay.db'), parts.random)
+  if (has(homeDatabaseName)) closeTokens(location(homeDatabaseName))
+  if (has('mail/mail.db')) await renewMailbox(location('mail/mail.db'), parts)
+  if (has('mail/relay.db')) renewEpoch(location('mail/relay.db'), parts.random)
 }
 
 /** Join tokens that were used after the backup would be valid again. */

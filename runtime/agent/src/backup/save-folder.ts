@@ -194,7 +194,7 @@ async function saveRest(options: SaveOptions, writer: BackupWriter): Promise<rea
     // Plain files that come and go all the time are a queue. Those with a `save` belong together.
     const torn = gone.find(({ store }) => typeof store?.save === 'function')
     if (torn === undefined) return left
-    const place = join(options.folder, posix.dirname(torn.name))
-    throw backupError(`the files in ${place} change faster than they can be saved; try again`)
+    const location = join(options.folder, posix.dirname(torn.name))
+    throw backupError(`the files in ${location} change faster than they can be saved; try again`)
   }
 }

@@ -30,12 +30,12 @@ export function describeSettings(home: string, paths: readonly string[]): SavedS
   })
 }
 
-export function keptPlaceOf(home: string, { file }: SavedSetting): string {
+export function storedPathOf(home: string, { file }: SavedSetting): string {
   return join(home, settingsFolder, basename(file))
 }
 
 export function describeKept(home: string, setting: SavedSetting): string {
-  return `The saved ${setting.path} is in ${keptPlaceOf(home, setting)}; compare it, and move it to where the agent reads it.`
+  return `The saved ${setting.path} is in ${storedPathOf(home, setting)}; compare it, and move it to where the agent reads it.`
 }
 
 /** Resolves with its place, or with undefined if it stays in the home. */
@@ -44,7 +44,7 @@ export async function putBack(home: string, setting: SavedSetting): Promise<stri
   if (!isOwnMeshKey && !harmlessPath.test(besideHome)) return undefined
   const path = isOwnMeshKey ? meshKeyPath(undefined) : join(dirname(home), besideHome)
   if (isInside(home, path)) return undefined
-  const kept = keptPlaceOf(home, setting)
+  const kept = storedPathOf(home, setting)
   const bytes = await readFile(kept)
   // Whatever keeps it from being written, the comparison decides.
   await writeFileOnce(path, bytes).catch(() => {})

@@ -42,8 +42,8 @@ export function waysOf(parts: WaysParts): Discovery[] {
   return used.map((name) => {
     const way = others.find((other) => other.name === name) ?? ways[name]()
     if (way !== undefined) return way
-    const mend = name === 'gossip' ? 'set mesh.isOn to true' : 'set libp2p.isOn to true'
-    const message = `discovery.use names ${name}, which is not available; ${mend}`
+    const hint = name === 'gossip' ? 'set mesh.isOn to true' : 'set libp2p.isOn to true'
+    const message = `discovery.use names ${name}, which is not available; ${hint}`
     throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
   })
 }

@@ -47,8 +47,8 @@ export class NameClaims {
     const [agent] = candidates
     if (agent !== undefined) this.#requireLookup(name)
     if (candidates.length > 1) {
-      const mend = `give an agent id, or choose one with the option trust: [{ agent: ID, name: '${name}' }]`
-      const message = `"${name}": several peers have this name (${candidates.join(', ')}); ${mend}`
+      const hint = `give an agent id, or choose one with the option trust: [{ agent: ID, name: '${name}' }]`
+      const message = `"${name}": several peers have this name (${candidates.join(', ')}); ${hint}`
       throw new FabricError('FABRIC_PEER_UNKNOWN', message, { kind: 'usage' })
     }
     if (agent !== undefined && this.#given(name).length === 0) this.#hold(name, agent)

@@ -200,9 +200,9 @@ export class NameSearch implements NameResolver {
       const message = `"${name}": no member of the mesh has said who has this name; check the hubs, or give an agent id`
       return new FabricError('FABRIC_UNREACHABLE', message, { kind: 'recoverable' })
     }
-    const mend = `none was found within ${timeoutMs} ms, so check the name and that the agent runs`
+    const hint = `none was found within ${timeoutMs} ms, so check the name and that the agent runs`
     if (agent === undefined)
-      return new FabricError('FABRIC_PEER_UNKNOWN', `"${name}": no peer has this name; ${mend}`, {
+      return new FabricError('FABRIC_PEER_UNKNOWN', `"${name}": no peer has this name; ${hint}`, {
         kind: 'usage',
       })
     const message = `"${name}" (${agent}) has not answered within ${timeoutMs} ms; check that it runs, or send it mail`

@@ -223,8 +223,8 @@ export class FeatureRunner implements AgentFeatures {
   slotOf(feature: AnyFeature): Slot {
     const slot = this.#slots.find((one) => one.feature === feature)
     if (slot !== undefined) return slot
-    const mend = 'pass it to createAgent in "features"'
-    throw featureFault(`this agent does not have the feature "${feature?.name}"; ${mend}`)
+    const hint = 'pass it to createAgent in "features"'
+    throw featureFault(`this agent does not have the feature "${feature?.name}"; ${hint}`)
   }
 }
 

@@ -17,7 +17,7 @@ const refusals: Readonly<Record<string, string>> = {
 const recover = `start its authority and run "myelin ca recover" there, or ${enrolAgain}`
 
 /** The first that matches the reason of a failed renewal counts. */
-const renewalMends: readonly (readonly [RegExp, string])[] = [
+const renewalHints: readonly (readonly [RegExp, string])[] = [
   [/ does not answer \(/, 'start its authority, or check the network; the agent tries again'],
   [
     /\(evidence_(?:measurement|claim)\)/,
@@ -83,22 +83,22 @@ async function enrolledLines(
   // An authority replaces the certificates of an issuer that it distrusts, but no revoked one.
   const isLost = refusal !== undefined && !isDistrusted
   const isOver = nowMs >= held.certificate.notAfterMs
-  const mend = isLost ? enrolAgain : isOver ? recover : renewalMend(failure, isRunning)
+  const mend = isLost ? enrolAgain : isOver ? recover : renewalHint(failure, isRunning)
   const lines = [...certificateLines(chain, { nowMs, mend }), ...refusalLines(refusal, mend)]
   if (failure === undefined) return lines
   const says = `its last renewal has failed: ${failure}`
   return [...lines, { about: 'certificate', check: 'renewal', state: 'warning', says, mend }]
 }
 
-function renewalMend(failure: string | undefined, isRunning: boolean): string {
+function renewalHint(failure: string | undefined, isRunning: boolean): string {
   if (failure === undefined)
     return isRunning
       ? `wait until the agent has renewed it, or ${enrolAgain}`
       : 'start the agent, so that it renews it: myelin up'
-  const mend =
-    renewalMends.find(([form]) => form.test(failure))?.[1] ??
+  const hint =
+    renewalHints.find(([form]) => form.test(failure))?.[1] ??
     'remove the cause of the failed renewal; the agent tries again'
-  return isRunning ? mend : `${mend}; only a running agent renews`
+  return isRunning ? hint : `${hint}; only a running agent renews`
 }
 
 function refusalLines(refusal: string | undefined, mend: string): FeatureHealth[] {

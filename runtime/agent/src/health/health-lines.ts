@@ -10,7 +10,7 @@ import { type Certificate, nameText } from '@myelin/identity/x509'
 const mib = 1024 ** 2
 /** Mail, logs and the audit log stop if less than this is free. */
 const freeBytesMin = 64 * mib
-const freeBytesWished = 1024 * mib
+const freeBytesAdvised = 1024 * mib
 
 export const replaceFile =
   'put a renewed certificate into certificates.chainFile, then run: myelin config reload'
@@ -22,7 +22,7 @@ export async function diskLine(home: string): Promise<FeatureHealth> {
   try {
     const { bavail, bsize } = await statfs(folder)
     await access(folder, constants.W_OK)
-    return judgeDisk(bavail * bsize, folder)
+    return diskHealth(bavail * bsize, folder)
   } catch (error) {
     const says = `the home cannot be written: ${describeError(error)}`
     const mend = `check that ${folder} exists, belongs to you, and is not mounted read-only`
@@ -30,10 +30,10 @@ export async function diskLine(home: string): Promise<FeatureHealth> {
   }
 }
 
-export function judgeDisk(freeBytes: number, folder: string): FeatureHealth {
+export function diskHealth(freeBytes: number, folder: string): FeatureHealth {
   const says = `${Math.floor(freeBytes / mib).toLocaleString('en-US')} MiB free`
   const line = { about: 'disk', check: 'room', says, figures: { free_bytes: freeBytes } }
-  if (freeBytes >= freeBytesWished) return { ...line, state: 'ok' }
+  if (freeBytes >= freeBytesAdvised) return { ...line, state: 'ok' }
   const mend = `free some space; to see what uses it, run: du -xh ${shellWord(folder)} | sort -h`
   return { ...line, state: freeBytes < freeBytesMin ? 'fault' : 'warning', mend }
 }
@@ -71,7 +71,7 @@ export function certificateLines(
 }
 
 /** `code` is that with which the last call has failed. A peer that takes part in a handshake is running. */
-export function reachMend(agent: string, code = ''): string {
+export function reachHint(agent: string, code = ''): string {
   const explain = `myelin explain ${agent}`
   if (code.startsWith('SESSION_CERT'))
     return 'that agent runs, but a certificate was refused at the last attempt; to see whose, run here and there: myelin doctor'

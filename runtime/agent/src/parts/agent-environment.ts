@@ -1,6 +1,6 @@
 // Creates what sessions need from a configuration and a home: keys, admission and limits.
 
-import type { AgentCertificates, PeerJudge } from '@myelin/admission'
+import type { AgentCertificates, PeerAuthorizer } from '@myelin/admission'
 import { type Clock, hexEncode, kib, type Logger, ownVersion, type Random } from '@myelin/base'
 import { explicitValue } from '@myelin/config'
 import { fasterAead, hasWasmAead, isFipsMode } from '@myelin/crypto'
@@ -34,7 +34,7 @@ export interface EnvironmentParts {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
-  readonly judge: PeerJudge
+  readonly judge: PeerAuthorizer
   readonly certificates: AgentCertificates
   readonly record: OwnRecord
   readonly binding: KeptBinding | undefined
@@ -125,12 +125,12 @@ function bandwidthOf(
  * Admission is decided for each session, also for resumed ones. Tickets end with trust only so that
  * secrets are not kept longer than needed.
  */
-function resumptionsOf({ trust }: Home, judge: PeerJudge, clock: Clock): Resumptions {
+function resumptionsOf({ trust }: Home, authorizer: PeerAuthorizer, clock: Clock): Resumptions {
   const resumptions = new Resumptions({ clock })
   trust.watch((agent) => {
     if (trust.get(agent) === undefined) resumptions.forget(agent)
   })
-  judge.postQuantum.pins.watch((agent) => resumptions.forget(agent))
+  authorizer.postQuantum.pins.watch((agent) => resumptions.forget(agent))
   return resumptions
 }
 

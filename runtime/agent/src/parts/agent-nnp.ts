@@ -39,9 +39,9 @@ export function agentNnp(parts: AgentNnpParts): NnpEndpoint {
   }
   const own = ownNetwork(certificates)
   if (identity === undefined || own === undefined) {
-    const mend =
+    const hint =
       'set certificates.admission, anchorsFile, chainFile and keyFile, with a certificate that names a network'
-    const message = `the neural network protocol needs certificates; ${mend}`
+    const message = `the neural network protocol needs certificates; ${hint}`
     throw new NodeError('NODE_CERTIFICATE', message, { kind: 'usage' })
   }
   const nnp = nnpEndpoint({
@@ -89,9 +89,9 @@ function admissionOf({ certificates, access }: AgentNnpParts): NnpAdmission {
         postQuantumKey,
         ...(isAttested && { isAttested }),
       }
-      const judgement = judge.certified(agent, certificate, remoteAddress)
-      if (!judgement.isAdmitted) return err(judgement.reason)
-      const { roles } = judgement
+      const decision = judge.certified(agent, certificate, remoteAddress)
+      if (!decision.isAdmitted) return err(decision.reason)
+      const { roles } = decision
       return ok({
         agent,
         network,

@@ -126,15 +126,15 @@ function withCertificates(options: TlsOptions, certificates: AgentCertificates):
   const { identity, settings } = certificates
   const hasOwnKey =
     options.key !== undefined || options.identity !== undefined || identity === undefined
-  const hasOwnJudge =
+  const hasOwnVerifier =
     options.ca !== undefined || options.authorities !== undefined || settings.admission === 'ignore'
   const isRequired = options.requestCert ?? false
   return {
     ...options,
     ...(hasOwnKey ? {} : { identity: () => certificates.identity ?? identity }),
-    ...(hasOwnJudge
+    ...(hasOwnVerifier
       ? {}
-      : { verifyPeer: (peer) => certificates.judgeTls(peer, isRequired), requestCert: true }),
+      : { verifyPeer: (peer) => certificates.verifyTls(peer, isRequired), requestCert: true }),
   }
 }
 

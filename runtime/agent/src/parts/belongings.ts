@@ -155,11 +155,11 @@ export async function openBelongings(creation: Creation): Promise<Belongings> {
   await addTrust({ trust: home.trust, pins, guard, clock, logger }, trust, configuration.peers)
   const mailKeys = opened.use(await MailKeys.open(keys, { store, random }, clock.wallMs()))
   const mailStore = options.mailStore ?? openMailStore({ configuration, random, logger, clock })
-  const place = { store, random, passphrase }
-  const hybridKey = await openHybridKey(place, configuration.keys.hybridRecords)
+  const location = { store, random, passphrase }
+  const hybridKey = await openHybridKey(location, configuration.keys.hybridRecords)
   const recordParts = recordPartsOf(creation, { home, mailKeys, meshTrust }, hybridKey)
   const record = new OwnRecord(recordParts)
-  const postQuantumKey = await openPostQuantumKey(place, configuration.keys.postQuantum)
+  const postQuantumKey = await openPostQuantumKey(location, configuration.keys.postQuantum)
   const binding = postQuantumKey && opened.use(await keepBinding(home, postQuantumKey, creation))
   return {
     binding,

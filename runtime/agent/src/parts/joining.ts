@@ -64,7 +64,7 @@ const sessionEnds = /^SESSION_(?:CLOSED|GOING_AWAY|NOT_TRUSTED)$/
 /** Each side may end a session for its new roles. */
 const presentationsMax = 3
 
-const tokenMends: Readonly<Record<JoinTokenFault, string>> = {
+const tokenHints: Readonly<Record<JoinTokenFault, string>> = {
   token_text: 'copy it whole, from "myelin-join-" on',
   token_checksum: 'a letter is missing or changed: copy it whole',
   token_version: 'it is of a newer version: update this one',
@@ -112,7 +112,7 @@ export async function join(
   const { fabric, home, memory, access, clock } = parts
   const decoded = decodeJoinToken(text.trim())
   if (!decoded.ok) {
-    const message = `the join token cannot be read (${decoded.fault}); ${tokenMends[decoded.fault]}`
+    const message = `the join token cannot be read (${decoded.fault}); ${tokenHints[decoded.fault]}`
     throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
   }
   const { issuer, staticKey, expiresMs, secret, addresses } = decoded.value
@@ -148,8 +148,8 @@ export async function join(
 
 function requireNotRemoved({ access }: JoiningParts, issuer: AgentId): void {
   if (blockOf(access.guard, issuer) !== 'removed') return
-  const mend = `to let it in again, run: myelin trust add ${issuer}`
-  throw new NodeError('NODE_JOIN', `the token is of an agent that was removed; ${mend}`, {
+  const hint = `to let it in again, run: myelin trust add ${issuer}`
+  throw new NodeError('NODE_JOIN', `the token is of an agent that was removed; ${hint}`, {
     kind: 'usage',
   })
 }

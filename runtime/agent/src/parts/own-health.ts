@@ -9,7 +9,7 @@ import type { AgentCore } from '../core.ts'
 import { anchorLines } from '../health/anchor-lines.ts'
 import { runningCertificate } from '../health/certificate-health.ts'
 import { defaultMemberLines } from '../health/default-members.ts'
-import { counted, deadLetterLine, diskLine, reachMend, spanText } from '../health/health-lines.ts'
+import { counted, deadLetterLine, diskLine, reachHint, spanText } from '../health/health-lines.ts'
 import { certifiedKeyFault, postQuantumLines } from '../health/post-quantum-lines.ts'
 import { storeLines } from '../health/store-lines.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
@@ -84,7 +84,7 @@ function peerLines(core: AgentCore, { clock }: AgentState): FeatureHealth[] {
     ...line,
     state: 'warning',
     says: `${nameOf(core, agent)} has not been reached for ${spanText(forMs)}: ${reason}${others(at, away.length)}`,
-    mend: reachMend(agent, code),
+    mend: reachHint(agent, code),
   }))
 }
 

@@ -9,8 +9,8 @@ export function warnOfUnknownType(type: string, types: MessageTypes, clock: Cloc
   if (type === '*' || types.get(type) !== undefined) return
   clock.setTimer(0, () => {
     if (types.get(type) !== undefined) return
-    const mend = `register it: agent.types.register(jsonType({ name: '${type}' }))`
-    process.emitWarning(`no message of type "${type}" can arrive; ${mend}`, {
+    const hint = `register it: agent.types.register(jsonType({ name: '${type}' }))`
+    process.emitWarning(`no message of type "${type}" can arrive; ${hint}`, {
       type: 'MyelinWarning',
       code: 'TYPE_UNKNOWN',
     })

@@ -10,7 +10,7 @@ import type { AgentId } from '@myelin/identity'
 import {
   type MailKeeper,
   type MailKeepers,
-  type RecordBook,
+  type PeerRecordStore,
   type SealedPathParts,
   sealedPath,
 } from '@myelin/mail'
@@ -28,7 +28,7 @@ export interface AgentEngineParts
   extends Pick<SealedPathParts, 'signer' | 'random' | 'recordOf' | 'refusalOf'> {
   readonly agent: Pick<AgentCore, 'security' | 'fabric' | typeof publicRecord>
   readonly configuration: Configuration
-  readonly records: RecordBook
+  readonly records: PeerRecordStore
   readonly clock: Clock
   readonly logger: Logger
   /** Resolves with the fault for which mail is refused, or with nothing. */

@@ -26,7 +26,7 @@ import {
 import type { HealthLine } from '@myelin/feature'
 import type { Home } from '@myelin/home'
 import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
-import { MailRelay, MemoryMailStore, RecordBook, sealedPath } from '@myelin/mail'
+import { MailRelay, MemoryMailStore, PeerRecordStore, sealedPath } from '@myelin/mail'
 import { LastingMailStore } from '@myelin/mail/store'
 import { serveCertificates } from '@myelin/mesh'
 import { splitPeer } from '@myelin/transport'
@@ -58,7 +58,7 @@ export interface AgentRelayParts extends IntakeSetup {
 export interface AgentRelay extends AsyncDisposable {
   /** The mail that is kept for others. Undefined if this agent is not a relay. */
   readonly service: MailRelay | undefined
-  readonly records: RecordBook
+  readonly records: PeerRecordStore
   /** A line about the broker, if there is one. */
   health(): readonly HealthLine[]
   /**
@@ -112,7 +112,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   const { agent, configuration, home, clock, random } = parts
   // The book reads its notes only at the start, so a store that ends with the agent needs none.
   const store = parts.isStoreLasting ? parts.mailStore : { note: () => {}, notes: () => new Map() }
-  const records = new RecordBook(store, clock, (record) =>
+  const records = new PeerRecordStore(store, clock, (record) =>
     agent.security.access.judge.accepts(record),
   )
   records.spare(peerRoomOf({ fabric: agent.fabric, trust: home.trust, configuration }))
@@ -276,7 +276,7 @@ async function trustRelay(
   await trust.add({ agent: relay, roles: ['relay'], source: 'configuration', addedMs })
 }
 
-function learnRecords(fabric: Fabric, records: RecordBook): Disposable {
+function learnRecords(fabric: Fabric, records: PeerRecordStore): Disposable {
   return fabric.watchPeers((event) => {
     const record = event.kind === 'connected' ? fabric.known(event.peer.agent)?.record : undefined
     if (record !== undefined) records.learn(record)
@@ -284,6 +284,9 @@ function learnRecords(fabric: Fabric, records: RecordBook): Disposable {
 }
 
 /** The record of a dark domain would tell the asker that this agent has called it. */
-function withoutDomains({ hiding }: Fabric, records: RecordBook): Pick<RecordBook, 'get'> {
+function withoutDomains(
+  { hiding }: Fabric,
+  records: PeerRecordStore,
+): Pick<PeerRecordStore, 'get'> {
   return { get: (id) => (hiding.routeTo(id) === 'dark' ? undefined : records.get(id)) }
 }

@@ -1,12 +1,12 @@
 // Keeps mail in the outbox while its recipient lacks something that this agent requires of its peers.
 // A session would refuse such a recipient, but a relay, a bundle or a mix would deliver to it.
 
-import type { PeerJudge } from '@myelin/admission'
+import type { PeerAuthorizer } from '@myelin/admission'
 import { type Clock, choreClock, type Timer } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 
 interface RecipientCheckParts {
-  readonly judge: Pick<PeerJudge, 'unmetBy'>
+  readonly judge: Pick<PeerAuthorizer, 'unmetBy'>
   readonly clock: Clock
   /** Asks others for the certificate of an agent. */
   search(agent: AgentId): Promise<unknown>

@@ -65,13 +65,13 @@ export async function learnCertificate(
   if (credentials === 'unanswered') return true
   if (credentials === undefined || judge.learnCredentials(about, credentials)) return false
   // The check has begun to fetch the lists that it lacks.
-  const judged = certificates.peers.judge(about, credentials)
-  return !judged.isValid && judged.refusal.reason === 'revocation_unknown'
+  const decided = certificates.peers.judge(about, credentials)
+  return !decided.isValid && decided.refusal.reason === 'revocation_unknown'
 }
 
 /** Whether a certificate or a key that becomes known can reverse a refusal. */
-function isUnproved(judgement: Judgement): boolean {
-  return !judgement.isAdmitted && (judgement.step === 'certificate' || isLapse(judgement.reason))
+function isUnproved(decision: Judgement): boolean {
+  return !decision.isAdmitted && (decision.step === 'certificate' || isLapse(decision.reason))
 }
 
 /** Few agents ever defer a parcel, so that code is loaded with the first one. */
@@ -111,10 +111,10 @@ export async function openIntake(
 /** Strangers lack a certificate too, and must not take up room. */
 function lacksCertificate({ security, trust }: RelayHost, sender: AgentId): boolean {
   const { access } = security
-  const judged = access.judge.of(sender)
-  if (judged.isAdmitted) return false
-  if (judged.reason === 'certificate_missing') return trust.get(sender) !== undefined
-  return isLapse(judged.reason)
+  const decided = access.judge.of(sender)
+  if (decided.isAdmitted) return false
+  if (decided.reason === 'certificate_missing') return trust.get(sender) !== undefined
+  return isLapse(decided.reason)
 }
 
 export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts) {
@@ -128,9 +128,9 @@ export function takeKept(sealed: Uint8Array, relay: AgentId, parts: IntakeParts)
 /** The clock or the authority is then the likely cause if a sender's certificate seems bad, too. */
 function hasOwnLapse({ security, fabric }: RelayHost): boolean {
   const { peers, credentials } = security.certificates
-  const judged =
+  const decided =
     credentials && peers.counts(credentials) ? peers.judge(fabric.id, credentials) : undefined
-  return judged?.isValid === false && isLapse(judged.refusal.reason)
+  return decided?.isValid === false && isLapse(decided.refusal.reason)
 }
 
 /** A question for one record alone would show who has written through the mixes. */

@@ -68,8 +68,8 @@ export async function readRecord(home: string): Promise<SettingsRecord> {
     const record = { files: stored.files, required: new Map(Object.entries(stored.required)) }
     return stored.home === realPathOf(home) ? record : moved(record, stored.home, realPathOf(home))
   } catch (cause) {
-    const mend = 'restore it, or delete it and start the agent with all its settings'
-    const message = `cannot read what is required in ${path} (${describeError(cause)}); ${mend}`
+    const hint = 'restore it, or delete it and start the agent with all its settings'
+    const message = `cannot read what is required in ${path} (${describeError(cause)}); ${hint}`
     throw new NodeError('NODE_HOME', message, { cause, kind: 'usage' })
   }
 }

@@ -8,7 +8,7 @@ import { FabricError, type Publication, type Received, type TopicGap } from '@my
 import { parameterFault, registerBytes } from '@myelin/feature'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
 import { commandMembers } from '../programs/command-programs.ts'
-import type { ControlHeard } from './control-results.ts'
+import type { ControlReceived } from './control-results.ts'
 import { callNameOf } from './control-targets.ts'
 import type { OwnMethods } from './own-methods.ts'
 
@@ -165,7 +165,7 @@ export class ControlListeners {
     signal.addEventListener('abort', close, { once: true })
   }
 
-  #describe({ from, type, kind, timestampMs, payload }: Received): ControlHeard {
+  #describe({ from, type, kind, timestampMs, payload }: Received): ControlReceived {
     const bytes = this.#agent.types.get(type)?.encode(payload) ?? emptyBytes
     const name = callNameOf(this.#agent, from)
     return { from, name, type, kind, timestampMs, payload: base64urlEncode(bytes) }

@@ -124,8 +124,8 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     const named = anyAgent(agent, written)
     const restraint = named && restraints.get(named)
     if (restraint === undefined) {
-      const mend = 'list all restricted peers with: myelin policy restraints'
-      throw peerFault(`${quoted(written)} is not limited, quarantined or blocked; ${mend}`)
+      const hint = 'list all restricted peers with: myelin policy restraints'
+      throw peerFault(`${quoted(written)} is not limited, quarantined or blocked; ${hint}`)
     }
     restraints.lift(restraint.agent)
     await coreOf(agent).security.access.settled()
@@ -170,8 +170,8 @@ async function invite(
   requireRoles(agent, roles)
   const addresses = given?.map(requireAddress)
   if ((addresses ?? agent.addresses).length === 0) {
-    const mend = 'set listen, or give an address with --address'
-    throw new NodeError('NODE_JOIN', `a join token needs an address of this agent; ${mend}`, {
+    const hint = 'set listen, or give an address with --address'
+    throw new NodeError('NODE_JOIN', `a join token needs an address of this agent; ${hint}`, {
       kind: 'usage',
     })
   }
@@ -233,8 +233,8 @@ function explainLocal(error: unknown): unknown {
     return error
   const { code, message, kind } = error
   const fact = 'the addresses in the token only work on the machine that created it'
-  const mend = 'there, create another with: myelin invite --address ADDR'
-  return new MyelinError(code, `${message}; ${fact}; ${mend}`, { kind, cause: error })
+  const hint = 'there, create another with: myelin invite --address ADDR'
+  return new MyelinError(code, `${message}; ${fact}; ${hint}`, { kind, cause: error })
 }
 
 async function trustAdd(
@@ -309,8 +309,8 @@ function otherPins(own: CallParts['agent']) {
 function otherAgent(agent: CallParts['agent'], written: string): AgentId {
   const target = agentOfKeyName(agent, written) ?? anyAgent(agent, written)
   if (target === undefined) {
-    const mend = 'see "myelin trust list" for names, or use the agent id'
-    throw peerFault(`no trusted agent is called ${quoted(written)}; ${mend}`)
+    const hint = 'see "myelin trust list" for names, or use the agent id'
+    throw peerFault(`no trusted agent is called ${quoted(written)}; ${hint}`)
   }
   if (target === agent.id) throw peerFault(`${target} is this agent itself; name another agent`)
   return target

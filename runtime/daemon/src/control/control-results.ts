@@ -98,7 +98,7 @@ export interface ControlOutbox {
 }
 
 /** A message in the form in which it crosses the control endpoint. */
-export interface ControlHeard {
+export interface ControlReceived {
   readonly from: AgentId
   readonly name: string
   readonly type: string

@@ -135,10 +135,10 @@ export function requireSole(agent: NodeAgent, written: string): void {
 /** The names that agents give themselves prove nothing, so the user has to decide between several. */
 function onlyOne(name: string, found: readonly AgentId[] = []): AgentId | undefined {
   if (found.length < 2) return found[0]
-  const mend =
+  const hint =
     'use the agent id, or give them different names with: myelin trust add AGENT --name NAME'
   const count = `${found.length} trusted agents are called "${name}"`
-  throw peerFault(`${count} (${found.join(', ')}); ${mend}`)
+  throw peerFault(`${count} (${found.join(', ')}); ${hint}`)
 }
 
 /** Finds any agent, trusted or not, by id or name. Returns undefined if no agent has the name. */
@@ -175,8 +175,8 @@ export function parsePeer(written: string): { readonly id: AgentId; readonly add
   const { address, peer } = isAddress ? splitPeer(whole) : { address: '', peer: written }
   const id = idIn(peer ?? '')
   if (id === undefined) {
-    const mend = 'write an agent id (12D3KooW…) or an address that ends in /p2p/<agent id>'
-    throw parameterFault(`${quoted(written)} does not name an agent; ${mend}`)
+    const hint = 'write an agent id (12D3KooW…) or an address that ends in /p2p/<agent id>'
+    throw parameterFault(`${quoted(written)} does not name an agent; ${hint}`)
   }
   return isAddress ? { id, address: requireAddress(address) } : { id }
 }

@@ -43,10 +43,10 @@ import { mailPathNames, mailPriorities, mailTtlMsMax, type PathExplanation } fro
 import type { NatReport } from '@myelin/nat'
 import type {
   ControlCertificate,
-  ControlHeard,
   ControlInvitation,
   ControlMail,
   ControlOutbox,
+  ControlReceived,
   ControlStatus,
   ControlTrust,
   ReloadOutcome,
@@ -306,14 +306,14 @@ export const ownMethods = {
     describes:
       'Returns the next message of these types, or of any. The first call answers at once, and starts to keep messages.',
     params: { types: optional(listOf(shortText, listenedTypesMax)), waitMs: timeLimit },
-    result: objectOf<{ readonly message?: ControlHeard }>(),
+    result: objectOf<{ readonly message?: ControlReceived }>(),
   },
   hear: {
     describes:
       'Returns the next publication on a topic. The first call answers at once, and starts to keep them. If it has `gaps`, a call may return gaps instead.',
     params: { topic: shortText, waitMs: timeLimit, gaps: option },
     result: objectOf<{
-      readonly message?: ControlHeard & Pick<Publication, 'topic' | 'number' | 'gap'>
+      readonly message?: ControlReceived & Pick<Publication, 'topic' | 'number' | 'gap'>
       readonly gaps?: readonly TopicGap[]
     }>(),
   },

@@ -161,8 +161,8 @@ function requireCaller(
   const isAllowed = caller === 'any' || (caller === 'whole' ? !isNarrowed : isOwner)
   if (isAllowed) return
   const isShared = caller === 'owner' && !isNarrowed
-  const mend = isShared ? ', because it has not started the agent; use the command "myelin"' : ''
-  throw forbidden(`call "${method}"${mend}`)
+  const hint = isShared ? ', because it has not started the agent; use the command "myelin"' : ''
+  throw forbidden(`call "${method}"${hint}`)
 }
 
 /** Only the owner decides on the roles of a known peer, or gives roles beyond the usual ones. */

@@ -63,8 +63,8 @@ async function reserve(name: string | undefined, isUp: boolean): Promise<UserHom
   if (own !== undefined) {
     const home = await take(own)
     if (home !== undefined) return home
-    const mend = `choose another name, or stop it with: myelin down --home ${shellWord(userHome(own))}`
-    const message = `your agent "${name}" is running already; ${mend}`
+    const hint = `choose another name, or stop it with: myelin down --home ${shellWord(userHome(own))}`
+    const message = `your agent "${name}" is running already; ${hint}`
     throw new NodeError('NODE_DAEMON_RUNS', message, { kind: 'usage' })
   }
   for (let number = 1; number <= agentsMax; number += 1) {
@@ -83,8 +83,8 @@ async function reserve(name: string | undefined, isUp: boolean): Promise<UserHom
     taken.move()
     return { ...home, isAdopted: isUnnamed || (isOld && name !== undefined) }
   }
-  const mend = `delete homes that you do not need in ${agentsFolder()}, or name a folder with --home`
-  throw new NodeError('NODE_HOME', `you already have ${agentsMax} agents; ${mend}`, {
+  const hint = `delete homes that you do not need in ${agentsFolder()}, or name a folder with --home`
+  throw new NodeError('NODE_HOME', `you already have ${agentsMax} agents; ${hint}`, {
     kind: 'usage',
   })
 }

@@ -38,10 +38,10 @@ const common = [
   'fabric/src/fabric.ts',
   // It asks only what may leave.
   'fabric/src/messages/early.ts',
-  'admission/src/judgement-cache.ts',
+  'admission/src/decision-cache.ts',
   // It asks only whether what an agent has signed earlier still counts in a job.
   'admission/src/past-rights.ts',
-  'admission/src/peer-judge.ts',
+  'admission/src/peer-authorizer.ts',
   // It asks only which topics a peer may be told of.
   'agent/src/parts/services.ts',
 ]

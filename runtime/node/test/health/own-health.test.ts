@@ -11,7 +11,7 @@ import { systemClock } from '@myelin/base/system'
 import type { Certificate } from '@myelin/identity/x509'
 import { createAgent, localControl, type NodeAgent, restingHealth } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { certificateLines, reachMend } from '../../../agent/src/health/health-lines.ts'
+import { certificateLines, reachHint } from '../../../agent/src/health/health-lines.ts'
 
 function folder(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'myelin-health-'))
@@ -122,6 +122,6 @@ test('a backdated certificate causes a warning only when its renewal is overdue'
 
 test('the advice for a refused handshake is not to start the peer', () => {
   for (const code of ['SESSION_CERTIFICATE', 'SESSION_CERTIFICATE_EXPIRED', 'SESSION_NOT_TRUSTED'])
-    assert.match(reachMend('ann', code), /^that agent runs/)
-  assert.match(reachMend('ann', 'TRANSPORT_REFUSED'), /^start that agent/)
+    assert.match(reachHint('ann', code), /^that agent runs/)
+  assert.match(reachHint('ann', 'TRANSPORT_REFUSED'), /^start that agent/)
 })

@@ -9,7 +9,7 @@
 import { ByteReader, ByteWriter, type Random, RecentMap, utf8Encode } from '@myelin/base'
 import { openHpke, sealHpke, XWingKeyPair } from '@myelin/crypto'
 import { type AgentId, decodePeerRecord, type PeerRecord } from '@myelin/identity'
-import type { RecordBook } from '@myelin/mail'
+import type { PeerRecordStore } from '@myelin/mail'
 
 const info = utf8Encode('myelin bitchat record 1')
 /** Questions that wait for their answer. */
@@ -17,7 +17,7 @@ const questionsMax = 256
 
 export interface RecordSwapParts {
   readonly record: () => PeerRecord
-  readonly records: Pick<RecordBook, 'get' | 'learn'>
+  readonly records: Pick<PeerRecordStore, 'get' | 'learn'>
   readonly random: Random
 }
 

@@ -108,15 +108,15 @@ function absenceFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
 
 function rightsFacts(agent: NodeAgent, machine: MachineReport): ViewFact[] {
   const { id, version = 'unknown', roles } = machine
-  const judgement = coreOf(agent).security.access.judge.preview(id)
+  const decision = coreOf(agent).security.access.judge.preview(id)
   const expiries = reports.expiriesOf(agent, machine)
   return [
     ['Agent id', { text: id, isCode: true, copy: id }],
     ['Version', version],
     ['Roles', roles.join(', ') || 'none'],
-    ...optional('Admission', judgement.isAdmitted && `${vouchers[judgement.by]}.`),
+    ...optional('Admission', decision.isAdmitted && `${vouchers[decision.by]}.`),
     ...expiries.map(({ what, atMs }): ViewFact => [`${what} expiry`, { atMs }]),
-    ...optional('Expiry', judgement.isAdmitted && expiries.length === 0 && 'none'),
+    ...optional('Expiry', decision.isAdmitted && expiries.length === 0 && 'none'),
   ]
 }
 

@@ -27,14 +27,14 @@ const keptMax = 4096
 /** Changes without an event, such as a list that expires, are noticed within this time. */
 const keptMs = 60_000
 
-export class JudgementCache {
+export class DecisionCache {
   readonly #parts: CacheParts
   readonly #judge: (agent: AgentId) => Judgement
   readonly #kept = new RecentMap<AgentId, Kept>(keptMax)
 
-  constructor(parts: CacheParts, judge: (agent: AgentId) => Judgement) {
+  constructor(parts: CacheParts, authorizer: (agent: AgentId) => Judgement) {
     this.#parts = parts
-    this.#judge = judge
+    this.#judge = authorizer
   }
 
   delete(agent: AgentId): void {

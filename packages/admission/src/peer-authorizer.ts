@@ -19,8 +19,8 @@ import type { AgentId, CapabilityMask, JoinTokenBook, PeerRecord } from '@myelin
 import type { CertifiedKey } from '@myelin/identity/x509'
 import type { Admission, Candidate, Credentials, Session } from '@myelin/session'
 import type { AdmissionAudit } from './admission-audit.ts'
+import { DecisionCache } from './decision-cache.ts'
 import type { HybridPins } from './hybrid-pins.ts'
-import { JudgementCache } from './judgement-cache.ts'
 import { PastRights } from './past-rights.ts'
 import { explainPeer, type PeerExplanation } from './peer-explanation.ts'
 import {
@@ -40,7 +40,7 @@ import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { busy, expulsionOf, held, networkDenied, refusalKind, refusalOf } from './refusals.ts'
 import { isJoinSecret, spendToken, takeToken } from './token-use.ts'
 
-export interface PeerJudgeParts extends FactParts {
+export interface PeerAuthorizerParts extends FactParts {
   readonly guard: Guard
   readonly tokens: JoinTokenBook
   readonly pins: Pick<HybridPins, 'accepts' | 'remember'>
@@ -65,20 +65,18 @@ interface ShownCertificate {
 
 const unconfirmed: Refused = { isAdmitted: false, step: 'block', reason: 'restore_unconfirmed' }
 
-export class PeerJudge {
+export class PeerAuthorizer {
   readonly past: PastRights
-  readonly #parts: PeerJudgeParts
+  readonly #parts: PeerAuthorizerParts
   readonly #keys: PostQuantumCheck
-  readonly #kept: JudgementCache
-  readonly #previews: JudgementCache
+  readonly #kept: DecisionCache
+  readonly #previews: DecisionCache
   readonly #secretWatchers = new Set<(agent: AgentId, secret: Uint8Array) => void>()
 
-  constructor(parts: PeerJudgeParts) {
+  constructor(parts: PeerAuthorizerParts) {
     this.#parts = parts
-    this.#kept = new JudgementCache(parts, (agent) =>
-      this.#judge(agent, this.#factsOfAbsent(agent)),
-    )
-    this.#previews = new JudgementCache({ ...parts, log: undefined }, (agent) =>
+    this.#kept = new DecisionCache(parts, (agent) => this.#judge(agent, this.#factsOfAbsent(agent)))
+    this.#previews = new DecisionCache({ ...parts, log: undefined }, (agent) =>
       this.#judge(agent, this.#factsOfAbsent(agent), '', { isLogged: false }),
     )
     this.#keys = new PostQuantumCheck(parts)
@@ -94,8 +92,8 @@ export class PeerJudge {
   }
 
   /** The same decisions, except that a lapsed certificate passes (certificates/lapse-calls.ts). */
-  despiteLapse(): Pick<PeerJudge, 'admit' | 'review'> {
-    return new PeerJudge({ ...this.#parts, excusesLapse: true })
+  despiteLapse(): Pick<PeerAuthorizer, 'admit' | 'review'> {
+    return new PeerAuthorizer({ ...this.#parts, excusesLapse: true })
   }
 
   /** Decides on a peer that a handshake has proved. `isFull` means that there is no room for another session. */
@@ -162,8 +160,9 @@ export class PeerJudge {
   /** Explains the judgement on an agent and one message type, step by step. `from` is the multiaddr of its connection. */
   explain(agent: AgentId, type: string, from?: string): PeerExplanation {
     const facts = this.#factsOfAbsent(agent)
-    const judged = () => (from === undefined ? this.of(agent) : this.#judgeAt(from, agent, facts))
-    const judgement = this.isHeld ? unconfirmed : judged()
+    const decided = () =>
+      from === undefined ? this.of(agent) : this.#authorizeAt(from, agent, facts)
+    const judgement = this.isHeld ? unconfirmed : decided()
     return explainPeer(this.#parts.guard, { agent, type, facts, judgement, from })
   }
 
@@ -182,9 +181,9 @@ export class PeerJudge {
       withheldRoles: withheldRoles(this.#parts, shown),
       keyFault: this.#keys.withoutProof(agent, postQuantumKey, remoteAddress),
     }
-    const judgement = this.#judgeAt(remoteAddress, agent, facts)
-    if (judgement.isAdmitted) audit?.withoutSession(agent, 'by its certificate in TLS')
-    return judgement
+    const decision = this.#authorizeAt(remoteAddress, agent, facts)
+    if (decision.isAdmitted) audit?.withoutSession(agent, 'by its certificate in TLS')
+    return decision
   }
 
   /** Judges an anonymous visitor. Its credential stands for a certificate without attestation. */
@@ -192,14 +191,14 @@ export class PeerJudge {
     if (this.#parts.isHeld()) return unconfirmed
     const { roles, capabilities, expiresMs } = grant
     const certificate = { state: 'valid', capabilities, expiresMs } as const
-    const judgement = this.#judge(agent, {
+    const decision = this.#judge(agent, {
       ...this.#factsOfAbsent(agent, false),
       trusted: { by: 'certificate', roles },
       certificate,
     })
     try {
-      if (judgement.isAdmitted) await this.#parts.audit?.visit(capabilities)
-      return judgement
+      if (decision.isAdmitted) await this.#parts.audit?.visit(capabilities)
+      return decision
     } catch {
       return { isAdmitted: false, step: 'engine', reason: 'audit_unavailable' }
     }
@@ -208,8 +207,8 @@ export class PeerJudge {
   /** Why an agent that a program names would be refused even if it were trusted. */
   unmetBy(agent: AgentId, excusesLapse = true): string | undefined {
     const facts = namedFacts(this.#factsOfAbsent(agent), excusesLapse)
-    const judgement = this.#judge(agent, facts)
-    return judgement.isAdmitted || facts.isSelf ? undefined : judgement.reason
+    const decision = this.#judge(agent, facts)
+    return decision.isAdmitted || facts.isSelf ? undefined : decision.reason
   }
 
   /** Whether a message counts whose author the program has named. Records the admission. */
@@ -231,9 +230,9 @@ export class PeerJudge {
    */
   learnCredentials(agent: AgentId, credentials: Credentials): boolean {
     const peers = this.#parts.certificates?.peers
-    const judged = peers?.counts(credentials) ? peers.judge(agent, credentials) : undefined
-    if (judged?.isValid !== true) return false
-    const later = laterCertificate(this.#parts, agent, judged.certificate.leaf.notBeforeMs)
+    const decided = peers?.counts(credentials) ? peers.judge(agent, credentials) : undefined
+    if (decided?.isValid !== true) return false
+    const later = laterCertificate(this.#parts, agent, decided.certificate.leaf.notBeforeMs)
     if (later !== undefined) return later.state === 'valid'
     this.#remember(agent, credentials)
     return true
@@ -245,8 +244,8 @@ export class PeerJudge {
     // Where one is required, that would only turn a lapse, which mail outlasts, into a refusal.
     if (certificates?.isRequired) return
     const credentials = known?.get(agent)
-    const judged = credentials && certificates?.peers.judge(agent, credentials)
-    if (judged?.isValid === false && judged.refusal.reason === 'certificate_expired')
+    const decided = credentials && certificates?.peers.judge(agent, credentials)
+    if (decided?.isValid === false && decided.refusal.reason === 'certificate_expired')
       known?.forget(agent)
   }
 
@@ -265,8 +264,8 @@ export class PeerJudge {
   /** Returns what an absent agent may do, as a lender of rights, or undefined if the agent would be refused. */
   grantOf(agent: AgentId): Grant | undefined {
     if (this.#parts.isHeld()) return undefined
-    const judgement = judgePeer(this.#factsOfAbsent(agent, false))
-    return judgement.isAdmitted ? judgement : undefined
+    const decision = judgePeer(this.#factsOfAbsent(agent, false))
+    return decision.isAdmitted ? decision : undefined
   }
 
   /** True if the agent is shut out whatever it shows, because it is blocked or its certificate is revoked. */
@@ -288,12 +287,12 @@ export class PeerJudge {
     if (!this.#parts.guard.mayStay(agent, remoteAddress))
       return { code: 'SESSION_NOT_TRUSTED', reason: 'not admitted any more' }
     const shown = { agent, record: peer, credentials, isPresent: true }
-    const judgement = judgePeer(factsOf(this.#parts, shown))
-    if (!judgement.isAdmitted) {
-      this.#record(agent, judgement, remoteAddress)
-      return expulsionOf(judgement)
+    const decision = judgePeer(factsOf(this.#parts, shown))
+    if (!decision.isAdmitted) {
+      this.#record(agent, decision, remoteAddress)
+      return expulsionOf(decision)
     }
-    return this.reviewKey(session) ?? (isSameSet(judgement.roles, roles) ? undefined : 'changed')
+    return this.reviewKey(session) ?? (isSameSet(decision.roles, roles) ? undefined : 'changed')
   }
 
   /** Whether an open session has proved the post-quantum key that is required now. */
@@ -327,7 +326,7 @@ export class PeerJudge {
   }
 
   /** The same for one with a connection, whose network counts too. */
-  #judgeAt(remoteAddress: string, agent: AgentId, facts: PeerFacts): Judgement {
+  #authorizeAt(remoteAddress: string, agent: AgentId, facts: PeerFacts): Judgement {
     const isDenied = remoteAddress !== '' && !this.#parts.guard.mayStay(agent, remoteAddress)
     const block = facts.block ?? (isDenied ? 'network_denied' : undefined)
     return this.#judge(agent, { ...facts, block }, remoteAddress)
@@ -362,30 +361,30 @@ export class PeerJudge {
     const invited = ticket?.ok ? ticket.value : undefined
     const shown = { agent, record: peer, credentials, invited, isPresent: true }
     const facts = { ...factsOf(this.#parts, shown), tokenFault: faultOf(ticket) ?? faultOf(lent) }
-    const judgement = judgePeer(facts, (grant) =>
+    const decision = judgePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
-    if (candidate.isProofPending) return this.#answer(candidate, judgement)
-    const pinning = judgement.isAdmitted ? this.#keys.pin(candidate) : undefined
-    if (judgement.isAdmitted) this.#parts.pins.remember(peer)
+    if (candidate.isProofPending) return this.#answer(candidate, decision)
+    const pinning = decision.isAdmitted ? this.#keys.pin(candidate) : undefined
+    if (decision.isAdmitted) this.#parts.pins.remember(peer)
     // A peer that first shows its certificate after the revocation must gain nothing by leaving it out.
-    const isNoted = judgement.isAdmitted || (facts.trusted && isRevoked(facts.certificate))
+    const isNoted = decision.isAdmitted || (facts.trusted && isRevoked(facts.certificate))
     if (isNoted && credentials !== undefined) this.#remember(agent, credentials)
     // A peer that shows a valid token has used it, even if something else admits the peer or keeps it out for good.
-    const isSpent = judgement.isAdmitted || judgement.step === 'block'
+    const isSpent = decision.isAdmitted || decision.step === 'block'
     const answer =
       secret !== undefined && ticket?.ok && isSpent
-        ? spendToken(this.#parts, secret, judgement.isAdmitted ? agent : undefined).then(() =>
-            this.#answer(candidate, judgement),
+        ? spendToken(this.#parts, secret, decision.isAdmitted ? agent : undefined).then(() =>
+            this.#answer(candidate, decision),
           )
-        : this.#answer(candidate, judgement)
+        : this.#answer(candidate, decision)
     return pinning === undefined ? answer : Promise.all([answer, pinning]).then(([one]) => one)
   }
 
-  #answer({ peer, remoteAddress }: Candidate, judgement: Judgement): Admission {
-    if (judgement.isAdmitted) return judgement
-    this.#record(peer.agent, judgement, remoteAddress)
-    return refusalOf(judgement)
+  #answer({ peer, remoteAddress }: Candidate, decision: Judgement): Admission {
+    if (decision.isAdmitted) return decision
+    this.#record(peer.agent, decision, remoteAddress)
+    return refusalOf(decision)
   }
 
   #record(agent: AgentId, refused: Refused, detail: string): void {

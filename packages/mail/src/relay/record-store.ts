@@ -18,7 +18,7 @@ const prefix = 'record/'
 const earlyMsMax = 86_400_000
 
 /** Stores the newest peer record of each agent. */
-export class RecordBook {
+export class PeerRecordStore {
   readonly #store: Pick<MailStore, 'note' | 'notes'>
   readonly #clock: Clock
   readonly #accepts: (record: PeerRecord) => boolean

@@ -10,7 +10,7 @@ import type { Route } from './paths.ts'
  * `sessionAddress` is the peer's address in the session. An unspecified host, as of a socket on all
  * interfaces, means the host there, or this machine if the session has none.
  */
-export function toldRoutes(
+export function announcedRoutes(
   addresses: readonly string[],
   sessionAddress: string,
   localAddresses: readonly string[],

@@ -3,15 +3,15 @@
 
 import type { AgentId } from '@myelin/identity'
 import { hides, pathOf } from './hidden-paths.ts'
-import type { PathWish } from './path-choice.ts'
+import type { PathRequest } from './path-choice.ts'
 import type { LaneName, MailPathName, MailStore } from './ports.ts'
 
 const prefix = 'way/'
 
-export class Wishes {
+export class PathRequests {
   readonly #lane: LaneName
   readonly #store: Pick<MailStore, 'note'>
-  readonly #paths = new Map<number, PathWish>()
+  readonly #paths = new Map<number, PathRequest>()
 
   constructor(lane: LaneName, store: Pick<MailStore, 'note'>) {
     this.#lane = lane
@@ -22,16 +22,16 @@ export class Wishes {
     return this.#paths.size
   }
 
-  get(sequence: number): PathWish | undefined {
+  get(sequence: number): PathRequest | undefined {
     return this.#paths.get(sequence)
   }
 
   /** The wish of a mail with this number or a higher one, if any has one. */
-  from(sequence: number): PathWish | undefined {
+  from(sequence: number): PathRequest | undefined {
     return this.#paths.entries().find(([one]) => one >= sequence)?.[1]
   }
 
-  set(sequence: number, path: PathWish): void {
+  set(sequence: number, path: PathRequest): void {
     this.#paths.set(sequence, path)
     if (hides(path)) this.#store.note(this.#keyOf(sequence), path)
   }
@@ -49,20 +49,20 @@ export class Wishes {
   }
 }
 
-export interface KeptWish extends LaneName {
+export interface StoredPathRequest extends LaneName {
   readonly sequence: number
   readonly path: MailPathName
 }
 
 /** What an earlier run has stored. */
-export function* keptWishes(store: Pick<MailStore, 'notes'>): Generator<KeptWish> {
+export function* storedRequests(store: Pick<MailStore, 'notes'>): Generator<StoredPathRequest> {
   for (const [key, text] of store.notes(prefix)) {
     const [, to, priority, sequence] = key.split('/')
     const path = pathOf(text)
     if (path === undefined) continue
     yield {
       to: to as AgentId,
-      priority: priority as KeptWish['priority'],
+      priority: priority as StoredPathRequest['priority'],
       sequence: Number(sequence),
       path,
     }

@@ -24,8 +24,8 @@ export function refuseDeepHome(folder: string): void {
   const bytesMax = isAgentHome(folder) ? homePathBytesMax : newHomePathBytesMax
   if (process.platform === 'win32' || bytes <= bytesMax) return
   const problem = `the path of the home has ${bytes} bytes, which is too long for SQLite to open the files in it`
-  const mend = `choose or move it to a path of at most ${newHomePathBytesMax} bytes`
-  throw new NodeError('NODE_HOME', `${problem}; ${mend}`, { kind: 'usage' })
+  const hint = `choose or move it to a path of at most ${newHomePathBytesMax} bytes`
+  throw new NodeError('NODE_HOME', `${problem}; ${hint}`, { kind: 'usage' })
 }
 
 /** Throws `NODE_HOME` for the folder of `myelin init`, where a second identity would hide the first. */
