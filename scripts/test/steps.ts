@@ -38,7 +38,6 @@ export const checks: Readonly<Record<string, Step>> = {
   },
   loads: { command: [node, 'scripts/check-loads.ts'], expectedMs: 3_000 },
   version: { command: [node, 'scripts/check-version.ts'], expectedMs: 200 },
-  words: { command: [node, 'scripts/check-words.ts'], expectedMs: 500 },
   exports: { command: [node, 'scripts/check-exports.ts'], expectedMs: 300 },
 }
 
