@@ -95,7 +95,9 @@ function* checkOrder(): Generator<string> {
 }
 
 function checkPlacement(): Iterable<string> {
-  const paths = globSync('{packages,features,integrations,runtime}/*/package.json', { cwd: root })
+  const paths = globSync('{packages,features,integrations,runtime,apps,lab}/*/package.json', {
+    cwd: root,
+  })
   const packages = paths.map((path) => {
     const manifest = readJson<Manifest>(path)
     return {

@@ -41,9 +41,8 @@ async function layPackage(): Promise<void> {
     shell: process.platform === 'win32',
   })
   const own = readManifest('.')
-  const folders = globSync('{packages,features,integrations,runtime,apps,lab}/*/package.json')
+  const folders = globSync('{packages,features,integrations,runtime,apps}/*/package.json')
     .map(dirname)
-    .filter((folder) => basename(folder) !== 'fixtures')
     .sort()
   const workspaces = folders.map(readManifest)
   checkDependencies(own, workspaces)

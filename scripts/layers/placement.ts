@@ -9,7 +9,7 @@ export interface LibraryPackage {
 }
 
 /** A package depends only on its own folder and on those before it. */
-const folderOrder = ['packages', 'integrations', 'features', 'runtime']
+const folderOrder = ['packages', 'integrations', 'features', 'runtime', 'apps', 'lab']
 /** Optional parts that declare no feature: the agent loads them at their first use, or they plug into none. */
 const featureLibraries = ['datagrams', 'mesh', 'nat', 'privacy', 'tables']
 

@@ -1,10 +1,8 @@
 // myelin bench: runs a benchmark of the repository and shows its rows. Benchmarks are not part of
-// the package, because they measure against other products and start processes from sources. They
-// are found by path and imported by URL.
+// the package, because they measure against other products and start processes from sources.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import {
   alignColumns,
   CliError,
@@ -13,8 +11,9 @@ import {
   printable,
   usageError,
 } from '@myelin/command'
+import { importFromLab, labFolder } from '../lab.ts'
 
-const benchFolder = join(repositoryOf(import.meta.dirname), 'lab', 'bench')
+const benchFolder = join(labFolder, 'bench')
 const suffix = '.bench.ts'
 const roundsMax = 1000
 const coresMax = 4096
@@ -149,11 +148,8 @@ export function benchNames(folder: string): string[] {
 }
 
 async function load(name: string): Promise<RunnableBench> {
-  const url = pathToFileURL(join(benchFolder, `${name}${suffix}`)).href
-  const module = (await import(/* webpackIgnore: true */ /* @vite-ignore */ url)) as {
-    readonly bench: RunnableBench
-  }
-  return module.bench
+  const path = join('bench', `${name}${suffix}`)
+  return (await importFromLab<{ readonly bench: RunnableBench }>(path, 'bench')).bench
 }
 
 async function list(output: Output, names: readonly string[]): Promise<void> {
@@ -194,15 +190,4 @@ export function linesOf(result: BenchResult): string[] {
 
 function figure(value: number | undefined): string {
   return value === undefined ? '' : value.toLocaleString('en-US', { maximumSignificantDigits: 4 })
-}
-
-/** Returns the root of the repository, or `folder` itself outside of one. */
-function repositoryOf(folder: string): string {
-  for (let place = folder; place !== dirname(place); place = dirname(place)) {
-    const path = join(place, 'package.json')
-    if (!existsSync(path)) continue
-    const { name, workspaces } = JSON.parse(readFileSync(path, 'utf8'))
-    if (name === 'myelin' && workspaces !== undefined) return place
-  }
-  return folder
 }
