@@ -12,13 +12,13 @@ import {
   homeByDefault,
   usageError,
 } from '@myelin/command'
+import { fileByDefault } from '@myelin/config/plain-home'
 import type { Configuration } from '@myelin/node'
 import { isAgentHome, loadConfiguration } from '@myelin/node'
 import { passphraseOf } from '../agent/agent-home.ts'
 import { agentConfigurationText } from '../configuration/agent-configuration.ts'
 import { commandHttpRules } from '../configuration/command-http.ts'
 import { configurationError, keySettings, readFiles } from '../configuration/configuration.ts'
-import { fileByDefault } from '../configuration/default-file.ts'
 import { findUnusableAddresses } from '../configuration/unusable-addresses.ts'
 import { keyReaders } from '../keys/key-readers.ts'
 

@@ -5,6 +5,7 @@ import type { HomeSources } from '@myelin/agent/requirements'
 import { homeSources, mergeConfiguration, settingAt } from '@myelin/agent/requirements'
 import { redactValue } from '@myelin/base'
 import { CliError, usageError } from '@myelin/command'
+import { fileByDefault } from '@myelin/config/plain-home'
 import type {
   Configuration,
   ConfigurationFault,
@@ -13,7 +14,6 @@ import type {
   Origin,
 } from '@myelin/node'
 import { describeFault, isAgentHome, loadConfiguration, readConfigurationFile } from '@myelin/node'
-import { fileByDefault } from './default-file.ts'
 import { findForeignFiles } from './foreign-files.ts'
 
 export interface ConfigurationRequest {

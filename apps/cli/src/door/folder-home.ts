@@ -2,8 +2,8 @@
 
 import { join, resolve } from 'node:path'
 import { homeByDefault } from '@myelin/command'
+import { fileByDefault } from '@myelin/config/plain-home'
 import { isAgentHome } from '@myelin/node'
-import { fileByDefault } from '../configuration/default-file.ts'
 
 /** The home that `myelin up` would use in that folder, or else `named` itself. */
 export async function homeInFolder(named: string): Promise<string> {

@@ -1,5 +1,5 @@
-// Reaches the door of a running agent. The `myelin` command says which agent a folder means, so that
-// programs and commands follow one rule.
+// Reaches the door of a running agent. Unless that is plain, the `myelin` command says which agent a folder means, so
+// that programs and commands follow one rule.
 
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { sleep } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
+import { plainHome } from '@myelin/config/plain-home'
 import { NodeError } from '@myelin/feature'
 import { dialSocket } from '@myelin/transport'
 import { doorPath, doorSocket } from '../protocol/door-address.ts'
@@ -33,7 +34,9 @@ export interface Greeted {
 export async function searchDoor(options: AttachOptions): Promise<Greeted> {
   const { home, socket, waitMs = 0, signal } = options
   const endMs = clock.monotonicMs() + waitMs
-  const named = socket === undefined ? home && doorPath(home) : resolve(socket)
+  const known =
+    socket === undefined ? (home ?? (await plainHome(undefined, process.env))) : undefined
+  const named = socket === undefined ? known && doorPath(known) : resolve(socket)
   for (;;) {
     signal?.throwIfAborted()
     const leftMs = Math.max(0, Math.ceil(endMs - clock.monotonicMs()))

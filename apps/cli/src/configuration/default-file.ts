@@ -1,2 +1,0 @@
-/** The file that is read if none is named and it exists. */
-export const fileByDefault = 'myelin.toml'
