@@ -11,6 +11,7 @@ test('the package exports these values and no others', () => {
     'abortedError',
     'addressFaults',
     'addressProblem',
+    'dialSocket',
     'dialWithDeadline',
     'endsOf',
     'findQuicOpenssl',
