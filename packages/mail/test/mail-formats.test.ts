@@ -27,7 +27,7 @@ const mailOf = (sequence: number): Mail => ({
   payload: new Uint8Array(10 * sequence).fill(sequence),
 })
 
-/** Format 1, with four mails that wait, and five that have come, of which two are read. */
+/** Format 1 as it was released: four mails wait, and five have come, of which two are read. */
 function writeFormat1(path: string): void {
   using database = new DatabaseSync(path)
   database.exec(`
@@ -41,12 +41,12 @@ function writeFormat1(path: string): void {
       bytes INTEGER NOT NULL, PRIMARY KEY (lane, sequence)
     ) STRICT, WITHOUT ROWID;
     CREATE TABLE inbox (
-      cursor INTEGER PRIMARY KEY AUTOINCREMENT, queue INTEGER NOT NULL, peer INTEGER NOT NULL,
+      cursor INTEGER PRIMARY KEY AUTOINCREMENT, shelf INTEGER NOT NULL, peer INTEGER NOT NULL,
       mail BLOB NOT NULL, checksum INTEGER NOT NULL
     ) STRICT;
     CREATE TABLE unread (
-      queue INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
-      PRIMARY KEY (queue, cursor)
+      shelf INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
+      PRIMARY KEY (shelf, cursor)
     ) STRICT, WITHOUT ROWID;
     CREATE TABLE dead (
       number INTEGER PRIMARY KEY AUTOINCREMENT, side TEXT NOT NULL, peer INTEGER NOT NULL,

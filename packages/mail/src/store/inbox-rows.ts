@@ -1,6 +1,6 @@
 // Received mail. Mails of one sender, type and priority that have consecutive cursors and are
 // written together share a row of `inbox`, and one of `unread` as long as none or only the first of
-// them have been read. `cursor` is the cursor of the last one. A queue is 4 · type + priority.
+// them have been read. `cursor` is the cursor of the last one. A queue (column `shelf`) is 4 · type + priority.
 
 import { checksumOf, type Database, type Row } from '@myelin/storage'
 import { mailPackMessagesMax } from '../mailbox/limits.ts'
@@ -113,7 +113,7 @@ export class InboxRows {
     this.#shrink(queue, from, mails)
     if (to > from) this.#shrink(queue, to, mails)
     const range = [queue, from, to]
-    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor BETWEEN ? AND ?', range)
+    this.#database.run('DELETE FROM unread WHERE shelf = ? AND cursor BETWEEN ? AND ?', range)
   }
 
   /** Removes read mails from rows that contain any of the cursors, except rows that extend beyond `upTo`. */
@@ -121,7 +121,7 @@ export class InboxRows {
     if (this.#known !== undefined && this.#known.first <= to) this.#known = undefined
     this.#database.run(
       `DELETE FROM inbox WHERE cursor BETWEEN ? AND ? AND cursor - messages < ? AND NOT EXISTS (
-        SELECT 1 FROM unread WHERE unread.queue = inbox.queue
+        SELECT 1 FROM unread WHERE unread.shelf = inbox.shelf
         AND unread.cursor BETWEEN inbox.cursor - inbox.messages + 1 AND inbox.cursor
       )`,
       [from, Math.min(upTo, to + mailPackMessagesMax), to],
@@ -151,13 +151,13 @@ export class InboxRows {
       let bytes = 0
       for (const one of read) if (one.cursor >= run.first) bytes += one.bytes
       this.#database.run(
-        'UPDATE unread SET messages = ?, bytes = bytes - ? WHERE queue = ? AND cursor = ?',
+        'UPDATE unread SET messages = ?, bytes = bytes - ? WHERE shelf = ? AND cursor = ?',
         [run.last - to, bytes, queue, run.last],
       )
       return
     }
     const position = [queue, run.last]
-    this.#database.run('DELETE FROM unread WHERE queue = ? AND cursor = ?', position)
+    this.#database.run('DELETE FROM unread WHERE shelf = ? AND cursor = ?', position)
     const before = { ...run, last: from - 1 }
     this.#addUnread(queue, before, this.#bytesOf(before))
     const behind = { ...run, first: to + 1 }
@@ -183,7 +183,7 @@ export class InboxRows {
   /** The first row that ends at a cursor or after it. */
   #unreadRun(queue: number, cursor: number): Run | undefined {
     const [row] = this.#database.rows(
-      'SELECT peer, cursor, messages FROM unread WHERE queue = ? AND cursor >= ? ORDER BY cursor LIMIT 1',
+      'SELECT peer, cursor, messages FROM unread WHERE shelf = ? AND cursor >= ? ORDER BY cursor LIMIT 1',
       [queue, cursor],
     )
     return row && runOf(row)
@@ -200,7 +200,7 @@ export class InboxRows {
     const known = this.#known
     if (known !== undefined && known.first <= cursor && cursor <= known.last) return known
     const [row] = this.#database.rows(
-      'SELECT peer, cursor, messages, queue, mail, checksum FROM inbox WHERE cursor >= ? ORDER BY cursor LIMIT 1',
+      'SELECT peer, cursor, messages, shelf, mail, checksum FROM inbox WHERE cursor >= ? ORDER BY cursor LIMIT 1',
       [cursor],
     )
     if (row === undefined) return undefined

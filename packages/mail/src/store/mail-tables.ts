@@ -11,7 +11,7 @@ import { reconcileMail } from './row-check.ts'
 /** In larger files, only the checksums of the mails show damage (row-check.ts). */
 const checkedBytesMax = 128 * 1024 * 1024
 
-// A lane is 4 · peer + priority, and a queue 4 · type + priority. A row of outbox, inbox or unread
+// A lane is 4 · peer + priority, and a queue (`shelf`) 4 · type + priority. A row of outbox, inbox or unread
 // holds as many mails as `messages` says, and its number is that of the last one.
 const schema = `
   CREATE TABLE epoch (epoch BLOB NOT NULL) STRICT;
@@ -25,13 +25,13 @@ const schema = `
     PRIMARY KEY (lane, sequence)
   ) STRICT, WITHOUT ROWID;
   CREATE TABLE inbox (
-    cursor INTEGER PRIMARY KEY AUTOINCREMENT, queue INTEGER NOT NULL, peer INTEGER NOT NULL, mail BLOB NOT NULL,
+    cursor INTEGER PRIMARY KEY AUTOINCREMENT, shelf INTEGER NOT NULL, peer INTEGER NOT NULL, mail BLOB NOT NULL,
     checksum INTEGER NOT NULL, messages INTEGER NOT NULL DEFAULT 1
   ) STRICT;
   CREATE TABLE unread (
-    queue INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
+    shelf INTEGER NOT NULL, cursor INTEGER NOT NULL, peer INTEGER NOT NULL, bytes INTEGER NOT NULL,
     messages INTEGER NOT NULL DEFAULT 1,
-    PRIMARY KEY (queue, cursor)
+    PRIMARY KEY (shelf, cursor)
   ) STRICT, WITHOUT ROWID;
   CREATE TABLE dead (
     number INTEGER PRIMARY KEY AUTOINCREMENT, side TEXT NOT NULL, peer INTEGER NOT NULL, reason TEXT NOT NULL,

@@ -36,7 +36,7 @@ const has = (name: string, number: string) =>
   `EXISTS (SELECT 1 FROM ${name} WHERE number = ${number})`
 
 const unreadWithoutMail = `DELETE FROM unread WHERE NOT EXISTS (
-  SELECT 1 FROM inbox WHERE inbox.queue = unread.queue
+  SELECT 1 FROM inbox WHERE inbox.shelf = unread.shelf
   AND inbox.cursor BETWEEN unread.cursor AND unread.cursor + ${mailPackMessagesMax}
   AND inbox.cursor - inbox.messages < unread.cursor
 )`
@@ -112,7 +112,7 @@ function* badRows(database: Database): Generator<BadRow> {
   const keyOf = ([key]: Row) => String(key).split(' ')
   for (const row of rowsOf('outbox', `messages + 0.0, ${has('peer', 'lane / 4')}, sequence + 0.0`))
     if (soundMails(row)?.at(-1)?.sequence !== row[5]) yield { table: 'outbox', key: keyOf(row) }
-  const isNamed = `${has('peer', 'peer')} AND ${has('type', 'queue / 4')}`
+  const isNamed = `${has('peer', 'peer')} AND ${has('type', 'shelf / 4')}`
   for (const row of rowsOf('inbox', `messages + 0.0, ${isNamed}`))
     if (soundMails(row) === undefined) yield { table: 'inbox', key: keyOf(row) }
   const isTimed = `at BETWEEN 0 AND ${Number.MAX_SAFE_INTEGER}`
