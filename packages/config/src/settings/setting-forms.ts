@@ -13,7 +13,7 @@ export const nameForm: TextForm = {
 }
 
 const agentNameSays =
-  '1 to 64 letters, digits, ".", "_" or "-", such as worker-7, or such a name with its segment: acme/east/worker-7'
+  '1 to 64 letters, digits, ".", "_" or "-", such as worker-7, or such a name with its location: acme/east/worker-7'
 
 export const agentNameForm: TextForm = {
   // The limit is in bytes, as peers check it. Letters beyond ASCII have two to four bytes.
