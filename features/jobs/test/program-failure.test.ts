@@ -15,7 +15,7 @@ test('a failure has the stack of its program, and never that of the agent', asyn
       const run = new ProgramRun(
         {} as RunningJob,
         { isReplay: false, replay: assert.fail },
-        {} as never,
+        { hasStepsVersion: true, sendNews: assert.fail, failing: () => {} },
       )
       void run.finish({ run: 1, error, isFinal }, undefined)
       await assert.rejects(run.handle().next(), { message: 'no key', stack })
