@@ -49,12 +49,12 @@ function hasManyOpenings(text: string): boolean {
   return false
 }
 
+/** A quote ends a string unless an odd number of backslashes stands before it. */
 function endOfString(text: string, start: number): number {
-  let at = start + 1
-  for (; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    if (code === quote) break
-    if (code === backslash) at += 1
+  for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
+    let before = at - 1
+    while (text.charCodeAt(before) === backslash) before -= 1
+    if ((at - before) % 2 === 1) return at
   }
-  return at
+  return text.length
 }
