@@ -11,6 +11,8 @@ import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
 const loopback = '/ip4/127.0.0.1/tcp/0'
+/** More than fit a page of a flow, or the buffer of the output. */
+const many = Array.from({ length: 3000 }, (_, index) => ({ index, text: 'token '.repeat(10) }))
 
 test('a streamed answer is printed as it comes, and Ctrl-C reaches its handler', async () => {
   await using opened = new AsyncDisposableStack()
@@ -22,6 +24,7 @@ test('a streamed answer is printed as it comes, and Ctrl-C reaches its handler',
     yield 1
     yield 2
     if (payload === 'fail') throw new Error('broken')
+    if (payload === 'many') yield* many
     if (payload !== 'wait') return
     await once(signal, 'abort')
     reasons.push(signal.reason.code)
@@ -42,6 +45,8 @@ test('a streamed answer is printed as it comes, and Ctrl-C reaches its handler',
   await opened.use(startMyelin(['up'], here)).line(/^address/)
   const broken = await runMyelin(asking('fail'), here)
   assert.deepEqual([broken.code, broken.stdout], [1, '1\n2\n'])
+  const { stdout } = await runMyelin(asking('many'), here)
+  assert.ok(stdout === [1, 2, ...many].map((value) => `${JSON.stringify(value)}\n`).join(''))
   await interrupt()
   await eventually(() => reasons.length === 2)
   assert.deepEqual(reasons, ['SESSION_REQUEST_CANCELLED', 'SESSION_REQUEST_CANCELLED'])

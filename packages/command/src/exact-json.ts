@@ -6,6 +6,8 @@ import { usageError } from './errors.ts'
 const decimal = /^[-+]?(\d*)\.?(\d*)(?:e([-+]?\d+))?$/i
 /** So many digits name a double, and programs print them: 0.10000000000000001. */
 const doubleDigits = 17
+/** A double keeps each number of up to 15 digits with an exponent of up to two. */
+const mayChange = /[\d.]{16}|\de[-+]?\d{3}/i
 
 /** Returns undefined if it is no JSON. Throws `CLI_USAGE` for a number that would change. */
 export function parseJsonInput(text: string): unknown {
@@ -30,6 +32,8 @@ export function requireExactNumber(written: string): void {
 }
 
 function parseNumbers(text: string, forInexact: (written: string) => unknown): unknown {
+  // A reviver makes parsing several times slower.
+  if (!mayChange.test(text)) return JSON.parse(text)
   return JSON.parse(text, (_key, value, { source = '' }: { source?: string } = {}) =>
     typeof value === 'number' && !isExact(source) ? forInexact(source) : value,
   )

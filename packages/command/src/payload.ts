@@ -7,10 +7,11 @@ import {
   decodeTextFile,
   emptyBytes,
   isError,
+  parseBoundedJson,
   utf8Decode,
   utf8Encode,
 } from '@myelin/base'
-import { type BuiltInName, builtInTypes, jsonType, type MessageType } from '@myelin/wire'
+import { type BuiltInName, builtInTypes, type MessageType } from '@myelin/wire'
 import { textOrInput } from './arguments.ts'
 import { CliError, usageError } from './errors.ts'
 import { parseJsonInput, parseShownJson } from './exact-json.ts'
@@ -153,11 +154,9 @@ export interface ShownPayload {
 
 /** Shows a payload: as text if it is text, otherwise in base64, and as JSON for types with fields. */
 export function showPayload(type: string, payload: Uint8Array): ShownPayload {
-  if (type === 'json') {
-    const decoded = jsonType({ name: type }).decode(payload)
-    if (decoded.ok)
-      return { payload: parseShownJson(decodeTextFile(payload) ?? ''), encoding: 'json' }
-  }
+  const text = type === 'json' ? utf8Decode(payload) : undefined
+  if (text !== undefined && parseBoundedJson(text).ok)
+    return { payload: parseShownJson(text), encoding: 'json' }
   const form = formOf(type)
   if (form !== undefined && form.bytes !== 'all') {
     const decoded = (builtInTypes[type as BuiltInName] as MessageType).decode(payload)

@@ -30,6 +30,13 @@ test('a page has 256 KiB or one value, and none is lost between pages', slow, as
   await assert.rejects(pages.next(1), /not open/)
 })
 
+test('large numbers keep their form in a page', slow, async () => {
+  const pages = new FlowPages(clock)
+  await pages.open(1, giving(2 ** 53, [1e21], { small: 0.5 }))
+  const { items } = await pages.next(1)
+  assert.equal(JSON.stringify(items), '[9.007199254740992e+15,[1e+21],{"small":0.5}]')
+})
+
 test('values wait neither for a later one nor behind a failure', slow, async () => {
   const [pages, later] = [new FlowPages(clock), Promise.withResolvers()]
   await pages.open(1, giving(1, undefined, later.promise, new Error('late')))

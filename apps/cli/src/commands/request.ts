@@ -103,9 +103,19 @@ async function print(
     waitText,
   )
   const values = await answers
-  for (; next.done !== true; next = await values.next()) {
-    printAnswer(output, next.value)
-    await roomOnStdout()
+  const flush = () => process.stdout.uncork()
+  try {
+    for (; next.done !== true; next = await values.next()) {
+      // Values that have arrived together share a system call.
+      if (process.stdout.writableCorked === 0) {
+        process.stdout.cork()
+        process.nextTick(flush)
+      }
+      printAnswer(output, next.value)
+      await roomOnStdout()
+    }
+  } finally {
+    flush()
   }
   return 0
 }

@@ -40,6 +40,8 @@ interface OpenFlow {
 const flowsMax = 16
 /** Characters of JSON in a page with several values. */
 const pageLengthMax = 256 * kib
+/** Only large numbers and -0 need a reviver, which makes parsing several times slower. */
+const mayBeInexact = /\d{16}|\de\+?\d\d|-0\b/i
 
 export const flowSchemas: MethodSchemas<FlowMethods> = {
   follow: {
@@ -95,7 +97,7 @@ export class FlowPages {
         if (items.length === 0) this.#clock.setTimer(0, () => late.resolve(undefined))
         else if (length > pageLengthMax) break
         // It is a copy, because the method may change the value before the page is written.
-        items.push(JSON.parse(text, withExactNumbers))
+        items.push(JSON.parse(text, mayBeInexact.test(text) ? withExactNumbers : undefined))
       }
     } catch (error) {
       // The next call hears of the failure, after these values.
