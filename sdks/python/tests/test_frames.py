@@ -74,6 +74,14 @@ class Payloads(unittest.TestCase):
             self.assertEqual(_msgpack.encode(value).hex(), encoded)
             self.assertEqual(_msgpack.decode(bytes.fromhex(encoded)), value)
 
+    def test_integers_at_the_bounds_of_each_size_take_the_shortest_form(self) -> None:
+        for size in (1, 2, 4, 8):
+            for value in (2 ** (8 * size) - 1, -(2 ** (8 * size - 1))):
+                self.assertEqual(len(_msgpack.encode(value)), 1 + size)
+                self.assertEqual(_msgpack.decode(_msgpack.encode(value)), value)
+                if size < 8:
+                    self.assertEqual(len(_msgpack.encode(value + (1 if value > 0 else -1))), 1 + 2 * size)
+
     def test_malformed_messagepack_is_an_error(self):
         for encoded in ("", "c1", "a2", "92", "cd00", "c0c0", "a1ff", "c70201ff"):
             with self.assertRaises(ValueError, msg=encoded):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any, Generic, TypeVar
@@ -19,7 +18,6 @@ MISSING: Any = object()
 """The default of a parameter for which None is a value."""
 
 _DEPTH_MAX = 32
-_SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 async def call(link: Link, method: str, params: Mapping[str, Any]) -> Any:
@@ -73,10 +71,19 @@ def milliseconds(seconds: float | None) -> int | None:
     return max(1, round(seconds * 1000))
 
 
+def _has_surrogate(text: str) -> bool:
+    """Encoding finds it several times faster than a search."""
+    try:
+        text.encode()
+    except UnicodeEncodeError:
+        return True
+    return False
+
+
 def exact(value: Any, depth: int = 0) -> Any:
     """Returns a value of a user, or raises TypeError or ValueError if it would not read back equal."""
     if isinstance(value, str):
-        if not value.isascii() and _SURROGATE.search(value):
+        if not value.isascii() and _has_surrogate(value):
             raise ValueError("a text contains half of a surrogate pair; store it as bytes")
     elif isinstance(value, int):
         if not -(2**63) <= value < 2**64:
