@@ -51,6 +51,15 @@ test('a marker for goals gets each row that has one, also a processor time, and 
   ])
 })
 
+test('a wide table has a column for each way, and says where one lacks the call', () => {
+  const rows = [...run.rows.slice(0, 2), { ...mail, peer: 'ws', peerValue: 500 }]
+  assert.deepEqual(rowsIn(written(' wide', { ...run, rows })), [
+    '| | Own agent | nats | ws |',
+    '| send | 123,000 messages/s | 61,700 messages/s (0.5 ×) | 247,000 messages/s (2 ×) |',
+    '| mail | 400/s | no such call | 500/s (1.3 ×) |',
+  ])
+})
+
 test('a current page stays as it is, and one with a changed figure does not', () => {
   const page = written('', run)
   const again = (text: string) => withTables(text, () => [run])

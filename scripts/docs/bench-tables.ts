@@ -1,17 +1,18 @@
 // Writes the tables of figures in a page from the kept results. A page marks their places:
 //
-//   <!-- bench NAME only="PATTERN" except="PATTERN" beside="PATTERN" short|goals -->
+//   <!-- bench NAME only="PATTERN" except="PATTERN" beside="PATTERN" short|goals|wide -->
 //   <!-- /bench -->
 //
 // NAME is a file of lab/bench/results, or several with commas between them. The rest is optional: `only` and `except` choose rows by their metric
 // and `beside` by their rival, as regular expressions. `short` leaves out ranges. `goals` shows only the rows that have a goal, and that goal.
+// `wide` is for rivals that are other ways to make a call: each gets a column, with its figure as a multiple of that of an own agent.
 
 import type { BenchDocument, BenchRow } from '../../lab/bench/harness.ts'
 import { isOtherSoftware } from '../../lab/bench/versions.ts'
 
 export type RunsOf = (name: string) => readonly BenchDocument[]
 
-type Form = 'full' | 'short' | 'goals'
+type Form = 'full' | 'short' | 'goals' | 'wide'
 
 interface Choice {
   readonly isChosen: (row: BenchRow) => boolean
@@ -39,6 +40,7 @@ const formOfWords: ReadonlyMap<string, Form> = new Map([
   ['', 'full'],
   [' short', 'short'],
   [' goals', 'goals'],
+  [' wide', 'wide'],
 ])
 
 const ours = (cell: Column['cell']) => (line: Line) => (line.isFirst ? cell(line) : '')
@@ -141,7 +143,7 @@ function tableOf({ layer }: BenchDocument, lines: readonly Line[], { form }: Cho
     head: layer === undefined ? '' : `Measured on ${layer}`,
     cell: ours(({ row }) => row.metric),
   }
-  const filled = [label, ...columns].filter(
+  const filled = [label, ...(form === 'wide' ? wideColumns(lines) : columns)].filter(
     ({ cell, forms }) => forms?.includes(form) !== false && lines.some((line) => cell(line) !== ''),
   )
   const text = (cells: readonly string[]) =>
@@ -149,8 +151,28 @@ function tableOf({ layer }: BenchDocument, lines: readonly Line[], { form }: Cho
   return [
     text(filled.map(({ head }) => head)),
     `|${'---|'.repeat(filled.length)}`,
-    ...lines.map((line) => text(filled.map(({ cell }) => cell(line)))),
+    ...lines
+      .filter(({ isFirst }) => isFirst || form !== 'wide')
+      .map((line) => text(filled.map(({ cell }) => cell(line)))),
   ].join('\n')
+}
+
+function wideColumns(lines: readonly Line[]): Column[] {
+  const rivals = Map.groupBy(
+    lines.map(({ row }) => row),
+    ({ peer = '' }) => peer,
+  )
+  const cellOf = (row: BenchRow | undefined) =>
+    row?.peerValue === undefined
+      ? 'no such call'
+      : `${withUnit(row.peerValue, row.unit)} (${figure(Number((row.peerValue / row.value).toPrecision(2)))} ×)`
+  return [
+    { head: 'Own agent', cell: ({ row }) => withUnit(row.value, row.unit) },
+    ...[...rivals].map(([head, rows]) => ({
+      head,
+      cell: ({ row }: Line) => cellOf(rows.find(({ metric }) => metric === row.metric)),
+    })),
+  ]
 }
 
 function originOf({ commit, date, rounds, machine, versions, rows }: BenchDocument): string {

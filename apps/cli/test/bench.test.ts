@@ -241,6 +241,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'two-hosts',
     'vault',
     'vault-size',
+    'width',
   ])
   const { rows } = await micro.run({ isQuick: true, only: 'sequence check' })
   assert.equal(rows.length, 3)
