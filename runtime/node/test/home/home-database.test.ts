@@ -9,12 +9,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, test } from 'node:test'
-import { pathToFileURL } from 'node:url'
 import type { Logger } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
+import { type Home, openHome } from '@myelin/home'
 import { type AgentId, AgentKeys, type TrustEntry } from '@myelin/identity'
 import { coreOf, createAgent, createAgentForOneCall, PeerMemory } from '@myelin/node'
-import { type Home, openHome } from '../../../../packages/home/src/home.ts'
 import { removalsMax } from '../../../../packages/home/src/home-entries.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-home-'))
@@ -202,11 +201,10 @@ test('a change is not confirmed where the file was taken away', {
 test('what a killed process has confirmed is there', { tags: ['slow'] }, async () => {
   const path = fresh()
   await (await open(path)).close()
-  const source = (name: string) => pathToFileURL(join(import.meta.dirname, '../../src', name)).href
   const script = `
     import { systemRandom } from '@myelin/base/system'
     import { AgentKeys } from '@myelin/identity'
-    import { openHome } from ${JSON.stringify(source('home/home.ts'))}
+    import { openHome } from '@myelin/home'
     const { trust } = await openHome({ path: ${JSON.stringify(path)}, random: systemRandom })
     for (;;) {
       const { agent } = AgentKeys.generate(systemRandom)
