@@ -18,7 +18,7 @@ import type {
   GroupOptions,
   JoinGroupOptions,
 } from '@myelin/fabric'
-import { datagramCodec, requireAllowed } from '@myelin/fabric'
+import { requireAllowed, requireType } from '@myelin/fabric'
 import { TokenBucket } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type Session, suiteCiphers } from '@myelin/session'
@@ -119,7 +119,7 @@ export class Datagrams implements DatagramEndpoint {
   /** Opens a channel over a session and finds an address at which the peer can be reached. */
   async open(link: DatagramLink, type: string, signal?: AbortSignal): Promise<Channel> {
     const { session } = link
-    const codec = datagramCodec(this.#parts, type)
+    const codec = requireType(this.#parts.types, type)
     const { agent } = session.peer
     if (this.#sockets.length === 0) throw noDatagrams()
     requireAllowed(link, type)

@@ -2,7 +2,12 @@
 
 import { FabricError, type FailureCode, failureNumbers } from '@myelin/connections'
 import { isFipsMode, refuseInFipsMode, wipe } from '@myelin/crypto'
-import type { DatagramLink, DatagramsParts, GroupOptions } from '@myelin/fabric'
+import {
+  type DatagramLink,
+  type DatagramsParts,
+  type GroupOptions,
+  requireType,
+} from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage, PlainSuite } from '@myelin/session'
 import {
@@ -52,7 +57,7 @@ export class Groups {
 
   async create(options: GroupOptions): Promise<GroupOwner> {
     const { name, type = 'data' } = options
-    const codec = this.#codec(type)
+    const codec = requireType(this.#parts.types, type)
     if (!isMessageTypeName(name)) {
       const message = `"${name}" is not a valid group name; use kebab-case with at most ${messageTypeNameBytesMax} bytes`
       throw new FabricError('FABRIC_OPTION', message, { kind: 'usage' })
@@ -125,7 +130,7 @@ export class Groups {
       id,
       suite: welcome.suite,
       sender,
-      codec: this.#codec(type),
+      codec: requireType(this.#parts.types, type),
       gate: link.gate,
       socket: await this.#bind(address),
       bytesMax: Math.min(bytesMax, ownMax),
@@ -236,13 +241,6 @@ export class Groups {
     } finally {
       this.#opening -= 1
     }
-  }
-
-  #codec(type: string): MessageType {
-    const codec = this.#parts.types.get(type)
-    if (codec !== undefined) return codec
-    const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
-    throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
   }
 
   #tell(link: DatagramLink, bytes: Uint8Array): void {

@@ -11,6 +11,7 @@ import {
   type PeerChoice,
   type Received,
   requireTopic,
+  requireType,
   resourceOfTopic,
 } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -124,10 +125,7 @@ export class Anycast {
     const { key, isFor = () => true, timeoutMs = Infinity } = options
     const balance = balanceOf(options)
     if (!(timeoutMs > 0)) throw misuse('timeoutMs must be a positive number')
-    if (this.#parts.fabric.types.get(type) === undefined) {
-      const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
-      throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
-    }
+    requireType(this.#parts.fabric.types, type)
     const tag = tagOf(topicId(topic))
     const local = options[localPool]
     const self = { agent: this.#parts.fabric.id, state: 'alive', roundTripMs: 0 } as Member

@@ -6,6 +6,7 @@ import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myel
 import { checkOptions, is } from '@myelin/base/options'
 import type { TopicMemory } from '@myelin/fabric'
 import {
+  encodePayload,
   FabricError,
   type GapListener,
   isOwnTopic,
@@ -303,10 +304,7 @@ export class MeshGossip implements Disposable {
 
   async #publish(to: Uint8Array, type: string, payload: unknown, topic?: string): Promise<number> {
     const { agent, home, clock, random } = this.#parts
-    const codec = agent.fabric.types.get(type)
-    if (codec === undefined)
-      throw new FabricError('FABRIC_TYPE_UNKNOWN', `register the type "${type}" first`)
-    let bytes = codec.encode(payload)
+    let bytes = encodePayload(agent.fabric.types, type, payload)
     if (bytes.length > payloadBytesMax) {
       const hint = `messages to many can have at most ${payloadBytesMax} bytes; send a reference to the data instead`
       throw new FabricError('FABRIC_PAYLOAD', `the payload is too large; ${hint}`, {

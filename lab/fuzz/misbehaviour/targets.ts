@@ -19,7 +19,7 @@ const route = /'((?:GET|POST|PUT|DELETE) [\w/]+)'/g
 
 /** These files register only types that a program or an operator names, or pass a call on. */
 const registersForPrograms =
-  /\/(?:adapters|contracts|control|door|browser\/src|bridges)\/|\/(?:type-warning|fabric|local-program|credentials\/src\/feature\/control)\.ts$/
+  /\/(?:adapters|contracts|control|door|browser\/src|bridges)\/|\/(?:fabric|local-program|credentials\/src\/feature\/control)\.ts$/
 
 /** These register only types that the scene has from another file of their feature. */
 const registersAgain = /\/(?:page-vaults|anonymous-caller)\.ts$/

@@ -70,7 +70,6 @@ export type {
   ContractMeshSends,
   ContractTopics,
 } from './contracts/contract-calls.ts'
-export { datagramCodec } from './datagrams/lazy-datagrams.ts'
 export type {
   DatagramChannel,
   DatagramEndpoint,
@@ -119,7 +118,7 @@ export type {
   SendOptions,
 } from './messages/message.ts'
 export { reply, TypedReply } from './messages/message.ts'
-export { encodePayload, requireAllowed } from './messages/posting.ts'
+export { encodePayload, requireAllowed, requireType } from './messages/posting.ts'
 export { type MemoryPressure, Shedding } from './messages/shedding.ts'
 export { isStreamOfValues } from './messages/streamed-answer.ts'
 export type { MeshMessaging, Messaging } from './messaging.ts'

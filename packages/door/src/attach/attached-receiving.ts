@@ -1,7 +1,7 @@
 // The handlers and readers of an attached program. Each is set again after a restart of the agent.
 
 import { AsyncQueue } from '@myelin/base'
-import { encodePayload, FabricError, type HandlerInput, type Subscription } from '@myelin/fabric'
+import { FabricError, type HandlerInput, requireType, type Subscription } from '@myelin/fabric'
 import type { MessageTypes } from '@myelin/wire'
 import { type DoorFrame, op } from '../protocol/door-frame.ts'
 import { doorCreditBytesMax } from '../protocol/limits.ts'
@@ -18,16 +18,13 @@ export function receivingOf(
 ) {
   const { logger } = attachment
   const closeSignal = attachment.drain.signal
-  const requireType = (type: string): void => {
-    if (types.get(type) === undefined) encodePayload(types, type, undefined)
-  }
   const handle = (
     type: string,
     handler: AttachedHandler<never>,
     sharing: Sharing = {},
   ): Subscription => {
     checkOptions('handle', sharing, handleRules)
-    requireType(type)
+    requireType(types, type)
     const frame = {
       op: op.listen,
       type,

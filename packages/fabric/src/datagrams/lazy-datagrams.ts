@@ -5,7 +5,7 @@ import { describeError } from '@myelin/base'
 import { FabricError, failureNumbers } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
-import type { MessageType } from '@myelin/wire'
+import { requireType } from '../messages/posting.ts'
 import type {
   DatagramChannel,
   DatagramEndpoint,
@@ -51,7 +51,7 @@ export class LazyDatagrams {
 
   handle(type: string, handler: (channel: DatagramChannel) => void): Disposable {
     if (this.#open === undefined) throw noDatagrams()
-    datagramCodec(this.#parts, type)
+    requireType(this.#parts.types, type)
     if (this.#handlers.has(type)) {
       const message = `channels for "${type}" have a handler already; dispose that handler first`
       throw new FabricError('FABRIC_HANDLER_EXISTS', message, { kind: 'usage' })
@@ -82,14 +82,6 @@ export class LazyDatagrams {
     this.#isClosed = true
     await this.#endpoint?.close()
   }
-}
-
-/** Throws `FABRIC_TYPE_UNKNOWN`. */
-export function datagramCodec({ types }: Pick<DatagramsParts, 'types'>, type: string): MessageType {
-  const codec = types.get(type)
-  if (codec !== undefined) return codec
-  const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
-  throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
 }
 
 function noDatagrams(): FabricError {

@@ -21,12 +21,13 @@ import {
   type MessageType,
   type MessageTypes,
 } from '@myelin/wire'
-import { isPieceType, withoutTextMark } from '@myelin/wire/values'
+import { isPieceType, wholeTypeOf, withoutTextMark } from '@myelin/wire/values'
 import { handledTypesMax, readerQueueMax } from '../limits.ts'
 import { answerFailure, type Deliverable, failureTexts } from './deliverable.ts'
 import { HandlerSignals, Input } from './handler-input.ts'
 import { type DispatchCounts, HandlerRuns } from './handler-runs.ts'
 import type { Handler, HandlerInput } from './message.ts'
+import { requireType } from './posting.ts'
 import { type HeldMax, RunningHandlers } from './running-handlers.ts'
 import type { Shedding } from './shedding.ts'
 import { refuseStream } from './stream-refusal.ts'
@@ -113,6 +114,7 @@ export class Dispatcher {
 
   handle(type: string, handler: Handler<unknown>): Disposable {
     if (type === anyType) return this.#handleLast(handler)
+    requireType(this.#parts.types, wholeTypeOf(type))
     const handlers = isPieceType(type) ? this.#pieceHandlers : this.#handlers
     if (handlers === this.#handlers) this.#requireFree(type)
     else if (handlers.has(type)) throw exists(type, this.#parts.types)
@@ -138,6 +140,7 @@ export class Dispatcher {
   }
 
   read(type: string): AsyncIterableIterator<HandlerInput> {
+    requireType(this.#parts.types, type)
     this.#requireFree(type)
     let isLeft = false
     const queue = new AsyncQueue<Delivery>(readerQueueMax, ({ message }) => {

@@ -5,7 +5,7 @@ import { FabricError, failureOfNumber, failureOfVerdict, type Link } from '@myel
 import type { Gate, Verdict } from '@myelin/guard'
 import { type AgentId, capabilityText } from '@myelin/identity'
 import { type IncomingMessage, RequestFailure, type RequestOptions } from '@myelin/session'
-import type { MessageTypes } from '@myelin/wire'
+import type { MessageType, MessageTypes } from '@myelin/wire'
 import { withoutTextMark } from '@myelin/wire/values'
 import { batchBytesMax, batchMessagesMax } from '../limits.ts'
 import { reasonOfEarlierFailure } from './earlier-failures.ts'
@@ -15,8 +15,13 @@ import type { DeliveryOptions, Received } from './message.ts'
 export type OpenLink = Pick<Link, 'gate' | 'session'>
 
 export function encodePayload(types: MessageTypes, type: string, payload: unknown): Uint8Array {
+  return requireType(types, type).encode(payload)
+}
+
+/** Returns the codec of a type. Throws `FABRIC_TYPE_UNKNOWN`. */
+export function requireType(types: Pick<MessageTypes, 'get'>, type: string): MessageType {
   const codec = types.get(type)
-  if (codec !== undefined) return codec.encode(payload)
+  if (codec !== undefined) return codec
   const message = `message type "${type}" is not registered; pass jsonType({ name }) to agent.types.register`
   throw new FabricError('FABRIC_TYPE_UNKNOWN', message, { kind: 'usage' })
 }

@@ -12,7 +12,6 @@ import {
   closeRules,
   Fabric,
   type FabricParts,
-  type Handler,
   programMembers,
   programMesh,
 } from '@myelin/fabric'
@@ -44,7 +43,6 @@ import { ownHealth } from './own-health.ts'
 import { listServices } from './services.ts'
 import { renewSessions } from './session-renewal.ts'
 import { TopicRecords } from './topic-records.ts'
-import { warnOfUnknownType } from './type-warning.ts'
 
 /** The start sets the networks that the configuration asks for. */
 type Network = { -readonly [Name in keyof OwnNetwork]: OwnNetwork[Name] } & {
@@ -143,11 +141,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     if (certificates.isChecking || certificates.credentials !== undefined)
       opened.use(watchExpiry({ certificates, clock, logger, metrics: this.metrics }))
     this.#host = state.host?.(this)
-    const handle: Agent['handle'] = (type: string, handler: Handler<never>) => {
-      warnOfUnknownType(type, fabric.types, clock)
-      return fabric.handle(type, handler)
-    }
-    const plain = { ...fabric.messaging(), handle }
+    const plain = fabric.messaging()
     const members = programMembers(
       this.#host?.messaging(plain) ?? plain,
       fabric.types,
