@@ -51,7 +51,7 @@ function start(tree: string, folder: string, ...words: string[]) {
   }
 }
 
-test('a current worker runs workflows at a released daemon', slow, async (t) => {
+test('a current worker is refused at a released daemon before it takes a job', slow, async (t) => {
   const tree = await releasedTree(releasedCommit)
   if (tree === undefined) return t.skip(lacking)
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
@@ -64,75 +64,10 @@ test('a current worker runs workflows at a released daemon', slow, async (t) => 
   const isRunning = () => run('status').then(Boolean, () => false)
   await eventually(isRunning, { what: 'the released daemon' })
   await using agent = await attachAgent({ home, logger: silentLogger })
-  const { jobs } = agent
-  const resultOf = async (queue: string, input?: unknown) =>
-    await (await jobs.submit(queue, input, { attempts: 1 })).result()
-
-  await t.test('with steps, sleeps, messages and children', async () => {
-    const value = { bytes: Uint8Array.of(1), large: 2n ** 60n, zero: -0, none: null }
-    const attempts: number[] = []
-    await jobs.work('echo', ({ input }) => input).ready
-    const worker = jobs.work(
-      'flow',
-      async function* ({ input, step, sleep, receive, child }) {
-        const busyOnce = ({ attempt }: { attempt: number }) => {
-          if (attempts.push(attempt) === 1) throw new Error('busy')
-          return value
-        }
-        const stored = await step('store', busyOnce, { attempts: 2, backoffMs: 1 })
-        const first = await Promise.race([step('a', () => {}), step('b', () => {})])
-        const slept = await sleep('nap', 1)
-        yield input
-        const answer = await receive('approve', { question: value })
-        return {
-          stored,
-          answer: answer?.value,
-          child: await child('child', 'echo', value),
-          input,
-          isVoid: first === undefined && slept === undefined,
-        }
-      },
-      { keepRunsMs: 0 },
-    )
-    await worker.ready
-    const job = await jobs.submit('flow', 5n)
-    await eventually(async () => (await job.waits()).length === 1, { what: 'the question' })
-    const [wait = assert.fail()] = await job.waits()
-    assert.deepEqual(wait.question, value)
-    await job.answer(wait, value)
-    const expected = { stored: value, answer: value, child: value, input: 5n, isVoid: true }
-    assert.deepEqual(await job.result(), expected)
-    assert.deepEqual([attempts, await Array.fromAsync(job)], [[1, 2], [5n]])
-  })
-
-  await t.test('with the parts of a step in their order', async () => {
-    const parts = Array.from({ length: 3000 }, (_, index) => index)
-    jobs.work('parts', ({ step }) =>
-      step('count', async function* () {
-        yield* parts
-      }),
-    )
-    const job = await jobs.submit('parts')
-    assert.deepEqual(await Array.fromAsync(job), parts)
-  })
-
-  await t.test('and stores no bigint as a number', async () => {
-    jobs.work('bigint', ({ input, step, child }) =>
-      input === 'step' ? step('count', () => 5n) : child('count', 'echo', 5n),
-    )
-    for (const input of ['step', 'child'])
-      await assert.rejects(resultOf('bigint', input), { message: /bigint.*upgrade the agent/ })
-  })
-
-  await t.test('and reports failures and misuse', async () => {
-    jobs.work('fail', ({ input, step }) => {
-      if (input === 'nested') return step('outer', () => step('inner', () => 1))
-      return step('pay', () => Promise.reject(new Error('no money')), { attempts: 1 })
-    })
-    const dead = (message: RegExp) => ({ code: 'JOB_DEAD', message })
-    await assert.rejects(resultOf('fail', 'nested'), dead(/cannot contain another step/))
-    await assert.rejects(resultOf('fail', 'step'), dead(/no money/))
-  })
+  const job = await agent.jobs.submit('flow', 5n, { attempts: 1 })
+  const worker = agent.jobs.work('flow', ({ step }) => step('count', () => 5n))
+  await assert.rejects(worker.ready, { code: 'NODE_DOOR', message: /upgrade it, and start it/ })
+  assert.partialDeepStrictEqual(await job.status(), { state: 'waiting', attempt: 0 })
 })
 
 test('a released worker runs jobs without steps, and gives back the others', slow, async (t) => {

@@ -112,7 +112,6 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/jobs/src/attempt-reports.ts': 'parts that the worker has read and made',
   'features/jobs/src/brokers/credential-exchange.ts':
     'certificates, revocation lists and trust bundles, which are public',
-  'features/jobs/src/feature/attached/earlier-steps.ts': "two encodings of the caller's own value",
   'features/jobs/src/leased-run.ts': 'two inputs that the same keeper has given this worker',
   'features/jobs/src/steps/run-journal.ts': 'an entry that the worker has written and read back',
   'features/jobs/src/keeper/job-states.ts': 'the submitter’s own inputs',

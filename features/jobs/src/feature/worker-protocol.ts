@@ -152,16 +152,12 @@ export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof Job
   readonly kind: 'job'
   readonly run: number
   readonly isReplay: boolean
-  /** An agent of 0.4.0 sends the second in place of the first. */
-  readonly stepsVersion?: number
-  readonly sharesStacks?: boolean
+  readonly stepsVersion: number
 }
 
 export type RunNews = { readonly run: number } & (
   | { readonly kind: 'news' }
   | { readonly kind: 'asleep' }
-  /** Only an agent of 0.4.0 sends it. */
-  | { readonly kind: 'changed'; readonly message: string }
   | ({ readonly kind: 'awake' } & Pick<RunningJob, 'attempt' | 'fence' | 'trace'>)
   | ({ readonly kind: 'abort'; readonly code: string; readonly message: string } & ErrorReason)
 )

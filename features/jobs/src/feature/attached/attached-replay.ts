@@ -24,9 +24,11 @@ import { lastingFailure, type StepEnding, type StepFailure } from '../../steps/s
 import { describeCause } from '../../steps/step-errors.ts'
 import { encodeValue, replayedValue } from '../../values.ts'
 import { failureText } from '../program-failure.ts'
+import type { JobMethods } from '../protocol.ts'
 import type { StepAnswer, StoredCall } from '../worker-protocol.ts'
-import type { StepRequest as Request } from './earlier-steps.ts'
 import type { RunCalls } from './run-calls.ts'
+
+type Request = Omit<JobMethods['job-step']['params'], 'run'>
 
 export interface AttachedReplayParts {
   readonly calls: RunCalls
@@ -190,7 +192,9 @@ export class AttachedReplay implements StepReplay {
   fail(error: unknown): void {
     const reason = error instanceof JobError ? error : jobError('JOB_LOST', describeError(error))
     const isFinal = hasCode(reason, 'JOB_INPUT')
-    this.#parts.calls.step({ action: 'fail', error: reason.message, isFinal }).catch(() => {})
+    this.#parts.calls
+      .call('job-step', { action: 'fail', error: reason.message, isFinal })
+      .catch(() => {})
     this.#parts.abort(reason)
   }
 
@@ -227,8 +231,6 @@ export class AttachedReplay implements StepReplay {
     const { order = 0, value = emptyBytes, from, message = '', isFinal = false } = answer
     const code = answer.isAbandoned ? 'JOB_CANCELLED' : (answer.code as JobErrorCode | undefined)
     this.lastOrder = Math.max(this.lastOrder, order)
-    // An agent of 0.4.0 lists no stored calls.
-    if (!this.#stored.has(name)) this.#stored.set(name, { name })
     if (answer.needsDelivery) this.#undelivered.add(name)
     return {
       ...blankOutcome,
@@ -263,7 +265,7 @@ export class AttachedReplay implements StepReplay {
   async #ask(request: Request): Promise<StepAnswer> {
     void this.sendReplayed()
     try {
-      const answer = await this.#parts.calls.step(request)
+      const answer = await this.#parts.calls.call('job-step', request)
       this.isCancelled ||= answer.isCancelled === true
       this.lastOrder = Math.max(this.lastOrder, answer.lastOrder ?? 0)
       if (answer.hasNews) this.onNews?.()

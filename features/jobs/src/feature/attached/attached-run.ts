@@ -43,10 +43,6 @@ export class AttachedRun implements HandlerHost {
   job: JobFacts
   readonly #parts: RunParts
   readonly #isReplay: boolean
-  /** Whether the agent has Myelin 0.4.0. */
-  readonly #isEarlier: boolean
-  /** False if such an agent would pass on causes against its setting. */
-  readonly #sendsCauses: boolean
   readonly #calls: RunCalls
   readonly #replay: AttachedReplay
   readonly #handler: HandlerRun
@@ -64,13 +60,10 @@ export class AttachedRun implements HandlerHost {
     this.job = { ...given, input, checkpoint: value && { value } }
     this.#parts = parts
     this.#isReplay = given.isReplay
-    this.#isEarlier = given.stepsVersion === undefined
-    this.#sendsCauses = given.sharesStacks !== false
     this.#span = this.#beginSpan(given.trace)
     this.#calls = new RunCalls({
       ...parts,
       run: given.run,
-      isEarlier: this.#isEarlier,
       lost: () => this.#abort(loss),
       refused: (error) => this.#handler.isAborted || this.#replay.fail(error),
     })
@@ -97,7 +90,6 @@ export class AttachedRun implements HandlerHost {
 
   take(news: RunNews): void {
     if (news.kind === 'news') this.#replay.onNews?.()
-    else if (news.kind === 'changed') this.#log('job-code-changed', { reason: news.message })
     else if (news.kind === 'abort')
       this.#abort(jobError(news.code as JobErrorCode, news.message, undefined, news))
     else if (news.kind === 'awake') {
@@ -152,10 +144,10 @@ export class AttachedRun implements HandlerHost {
   }
 
   #failureOf(thrown: unknown): Partial<Finishing> {
-    const failedCalls = this.#isEarlier ? undefined : this.#handler.callsBehind(thrown)
+    const failedCalls = this.#handler.callsBehind(thrown)
     const isFinal = thrown instanceof Refusal
     const brief = { error: reasonOf(isFinal ? thrown.message : thrown), stack: undefined }
-    const { error, stack } = isFinal || !this.#sendsCauses ? brief : detailsOf(thrown)
+    const { error, stack } = isFinal ? brief : detailsOf(thrown)
     const isCancellation = hasCode(thrown, 'JOB_CANCELLED') && this.#replay.isCancelled
     if (!isFinal && !isCancellation) this.#log('job-handler-failed', exceptionFields(thrown))
     this.#log('job-attempt-failed', { reason: error })
@@ -196,7 +188,7 @@ export class AttachedRun implements HandlerHost {
     const { id, from, fence } = this.job
     const sleep = Promise.withResolvers<Pick<EarlySleep, 'isMisfit'>>()
     this.#sleep = sleep
-    if (isRetry || this.#isEarlier) return
+    if (isRetry) return
     const wake = () =>
       methods.call('job-wake', { worker, from, id, fence }).then(
         ({ isWoken }) => isWoken,

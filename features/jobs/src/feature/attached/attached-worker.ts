@@ -36,14 +36,9 @@ export class AttachedWorker {
       const { AttachedRun: Run } = await import('./attached-run.ts')
       if (this.#isClosing) return { ended: Promise.resolve() }
       const { keepRunsMs } = runOptionsOf(options)
-      const params = { ...options, queue, keepRunsMs, leaseMs, isExact: true }
-      const news = await methods
-        .follow('job-work', { ...params, stepsVersion }, signal)
-        .catch((error: unknown) => {
-          // An agent of 0.4.0 refuses `stepsVersion`.
-          if (Object(error).code !== 'NODE_DOOR') throw error
-          return methods.follow('job-work', params, signal)
-        })
+      // An agent of 0.4.0 refuses `stepsVersion`, so the worker gets no job whose steps it would store inexactly.
+      const params = { ...options, queue, keepRunsMs, leaseMs, isExact: true, stepsVersion }
+      const news = await methods.follow('job-work', params, signal)
       return { ended: this.#serve(methods, news, { signal, Run }) }
     })
     this.ready = this.#channel.ready

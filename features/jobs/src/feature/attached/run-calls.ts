@@ -6,8 +6,6 @@ import { hasCode, type JobError } from '../../errors.ts'
 import { batchLength, bytesOf } from '../../job-rules.ts'
 import { unsentBytesMax, unsentPartsMax } from '../../limits.ts'
 import type { JobMethods } from '../protocol.ts'
-import type { StepAnswer } from '../worker-protocol.ts'
-import { earlierRequest, exactAnswer, type StepRequest } from './earlier-steps.ts'
 import { asJobError } from './job-calls.ts'
 
 type RunMethod = 'job-step' | 'job-yield' | 'job-save' | 'job-finish'
@@ -16,8 +14,6 @@ export interface RunCallsParts {
   readonly door: ProgramDoor<JobMethods>
   readonly methods: DoorMethods<JobMethods>
   readonly run: number
-  /** Whether the agent has Myelin 0.4.0. */
-  readonly isEarlier: boolean
   /** What calls fail with when the agent has gone. */
   readonly loss: JobError
   lost(): void
@@ -46,14 +42,6 @@ export class RunCalls {
     return this.#send(method, params)
   }
 
-  step(request: StepRequest): Promise<StepAnswer> {
-    if (!this.#parts.isEarlier) return this.call('job-step', request)
-    const { action, error, isFinal } = request
-    if (action === 'fail') return this.call('job-finish', { error, isFinal }).then(() => ({}))
-    const earlier = { ...earlierRequest(request), isLive: true, isExact: undefined }
-    return this.call('job-step', earlier).then(exactAnswer)
-  }
-
   /** A promise resolves when there is room for more. */
   add(part: Uint8Array, step?: string): Promise<void> | undefined {
     if (step !== this.#step) this.#sendParts()
@@ -80,10 +68,8 @@ export class RunCalls {
   }
 
   #sendParts(): void {
-    // At an agent of 0.4.0, a batch of a step can overtake the rest of the one before it.
-    const isSingle = this.#parts.isEarlier && this.#step !== undefined
     while (this.#unsent.length > 0) {
-      const parts = this.#unsent.splice(0, isSingle ? 1 : batchLength(this.#unsent))
+      const parts = this.#unsent.splice(0, batchLength(this.#unsent))
       const batch = this.#send('job-yield', { parts, step: this.#step })
         .catch(this.#parts.refused)
         .then(() => {
