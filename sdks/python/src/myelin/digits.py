@@ -53,7 +53,10 @@ def describe_edges(images: np.ndarray) -> np.ndarray:
     edges = sums.reshape(len(pictures), -1)
     total = np.sqrt(edges.sum(1, keepdims=True))
     scaled = _NORM / np.where(total == 0, 1, total) * np.sqrt(edges)
-    return np.asarray(np.minimum(255, np.floor(scaled + 0.5)), np.uint8)
+    # In one expression, mypy would try every combination of these overloads.
+    rounded = np.floor(scaled + 0.5)
+    capped = np.minimum(255, rounded)
+    return np.asarray(capped, np.uint8)
 
 
 def shard(examples: int, index: int, count: int, seed: int) -> np.ndarray:
