@@ -9,3 +9,8 @@ export { systemClock, systemRandom, timeoutSignal } from './system-clock.ts'
 export function loadNodeFfi(): NodeFfi | undefined {
   return undefined
 }
+
+/** `myelin/base/system` publishes it, so no bundle for a page could import that without it. */
+export function fileStore(): never {
+  throw new TypeError('browsers have no files; use memoryStore, or a Store of your own')
+}
