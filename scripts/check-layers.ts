@@ -160,7 +160,7 @@ function checkFeatures(): Iterable<string> {
 
 function checkTestFolders(): Iterable<string> {
   const paths = globSync(
-    '{apps,examples,lab,packages,features,integrations,runtime,scripts,sdks}/**/*.{ts,mjs}',
+    '{apps,examples,lab,packages,features,integrations,runtime,scripts,sdks}/**/*.{ts,mts,js,mjs}',
     {
       cwd: root,
       exclude: (path) => ['dist', 'node_modules'].includes(basename(path)),

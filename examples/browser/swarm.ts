@@ -16,7 +16,7 @@ import {
   type SwarmPlan,
   testDigits,
 } from 'myelin/learning'
-import { bundleBrowser } from '../../scripts/bundle-browser.ts'
+import { rolldown } from 'rolldown'
 
 export interface TabSwarmOptions {
   readonly tabs: number
@@ -85,8 +85,7 @@ export async function trainWithTabs(options: TabSwarmOptions): Promise<SwarmOutc
 async function servePage(port: number): Promise<Server> {
   const folder = import.meta.dirname
   const html = readFileSync(join(folder, 'index.html'))
-  const target = join(folder, '../../dist/browser-example/worker.mjs')
-  const { code } = await bundleBrowser(target, 'examples/browser/worker.js')
+  const code = await bundle(join(folder, 'worker.js'))
   const server = createServer(({ url }, response) => {
     const isWorker = url === '/worker.mjs'
     response
@@ -97,4 +96,20 @@ async function servePage(port: number): Promise<Server> {
     server.once('error', reject).listen(port, 'localhost', resolve)
   })
   return server
+}
+
+/** Joins a program for pages into one module. Any bundler can do that. */
+async function bundle(input: string): Promise<string> {
+  await using build = await rolldown({
+    input,
+    platform: 'browser',
+    // The second condition finds the sources in a clone of Myelin.
+    resolve: { conditionNames: ['browser', '@myelin/source', 'import'] },
+    transform: { target: 'es2023' },
+    // myelin/learning also has functions for Node.js, which the worker does not use.
+    external: /^node:/,
+    treeshake: { moduleSideEffects: 'no-external' },
+  })
+  const { output } = await build.generate({ codeSplitting: false })
+  return output[0].code
 }

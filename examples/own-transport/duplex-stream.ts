@@ -1,5 +1,5 @@
 // Any Duplex of Node as a ByteStream: what a transport of one's own needs when its bytes come as a Node stream. The
-// compliance suite of @myelin/testkit says what else there is to keep (own-transport.test.ts runs it).
+// compliance suite of myelin/compliance says what else there is to keep.
 
 import { Duplex, type Readable, type Writable } from 'node:stream'
 import { type ByteStream, type ByteStreamHandlers, TransportError } from 'myelin/transport'

@@ -1,4 +1,4 @@
-// Keeps each `test` folder to its own package, the fixtures out of the product, and private packages out of examples. Pure.
+// Keeps each `test` folder to its own package, the fixtures out of the product, and examples to what users can copy. Pure.
 
 import { posix } from 'node:path'
 
@@ -7,7 +7,6 @@ const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 const testFolder =
   /^((?:packages|features|integrations|runtime|apps|sdks|lab)\/[^/]+\/|lab\/)test\//
 const productFolder = /^(?:packages|features|integrations|runtime|apps|lab)\/[^/]+\/src\//
-const example = /^examples\/.*(?<!\.test\.ts)$/
 
 /** `sources` has the text of each file by its path from the root of the repository. */
 export function* testFolderFaults(sources: ReadonlyMap<string, string>): Generator<string> {
@@ -15,10 +14,11 @@ export function* testFolderFaults(sources: ReadonlyMap<string, string>): Generat
     for (const [, named = ''] of source.matchAll(imports)) {
       if (named.startsWith('@myelin/fixtures') && productFolder.test(path))
         yield `${path} imports ${named}, which is not shipped`
-      if (named.startsWith('@myelin/') && example.test(path))
-        yield `${path} imports ${named}, so nobody can copy it; import from "myelin"`
-      if (!named.startsWith('.')) continue
-      const [, owner] = testFolder.exec(posix.join(posix.dirname(path), named)) ?? []
+      const file = named.startsWith('.') ? posix.join(posix.dirname(path), named) : undefined
+      const isInternal = named.startsWith('@myelin/') || file?.startsWith('examples/') === false
+      if (isInternal && path.startsWith('examples/'))
+        yield `${path} imports ${named}, so nobody can copy it; import from "myelin", or move a test to lab/examples/test`
+      const [, owner] = testFolder.exec(file ?? '') ?? []
       if (owner !== undefined && !path.startsWith(owner))
         yield `${path} imports ${named} from the tests of another package; move that file to lab/fixtures`
     }

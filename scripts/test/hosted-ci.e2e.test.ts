@@ -50,7 +50,7 @@ test('the nightly job installs each program without which a test would be skippe
   ])
   const sources = globSync([
     '{apps,features,integrations,runtime,packages,sdks}/*/test/**/*.ts',
-    '{examples,lab/fixtures,lab/specs,lab/test,scripts/test}/**/*.ts',
+    '{examples,lab/examples,lab/fixtures,lab/specs,lab/test,scripts/test}/**/*.ts',
   ])
   const asked = sources.flatMap(
     (path) => readFileSync(path, 'utf8').match(/(?<=skipWithoutTool\(')[\w-]+/g) ?? [],

@@ -56,11 +56,9 @@ export const builds: Readonly<Record<string, Step>> = {
 export function buildsFor(file: string): readonly string[] {
   if (file === 'sdks/python/test/lint.e2e.test.ts') return ['linters']
   const isInstalling =
-    /^(?:apps|lab)\/.*\/(?:bad-input|frameworks|package|package-inference|projects|reboot|samples|samples-heavy|start-page)\.e2e/.test(
+    /^(?:apps|lab)\/.*\/(?:bad-input|frameworks|model-workers|package|package-inference|projects|reboot|research-agent|samples|samples-heavy|start-page)\.e2e/.test(
       file,
-    ) ||
-    /^examples\/(?:model-workers|research-agent)\/.*\.e2e/.test(file) ||
-    file === 'runtime/browser/test/packed.e2e.test.ts'
+    ) || file === 'runtime/browser/test/packed.e2e.test.ts'
   // MYELIN_COMMAND names another form of the command, such as the executable of a release.
   return [...(process.env.MYELIN_COMMAND ? [] : ['command']), ...(isInstalling ? ['package'] : [])]
 }

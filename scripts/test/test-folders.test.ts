@@ -26,8 +26,11 @@ test('the product must not import the fixtures', () => {
   assert.match(faultsOf('packages/one/src/a.ts', source), /not shipped/)
 })
 
-test('an example imports no private package, but its test may', () => {
-  const source = "import { createAgent } from '@myelin/node'"
-  assert.match(faultsOf('examples/fog/city.ts', source), /nobody can copy it/)
-  assert.equal(faultsOf('examples/fog/fog.test.ts', source), '')
+test('an example imports neither a private package nor a file of the repository', () => {
+  for (const path of ['examples/fog/city.ts', 'examples/fog/fog.test.ts']) {
+    for (const named of ['@myelin/node', '../../scripts/bundle.ts'])
+      assert.match(faultsOf(path, `import '${named}'`), /nobody can copy it/)
+    for (const named of ['myelin/base', './fog.ts', 'zod'])
+      assert.equal(faultsOf(path, `import '${named}'`), '')
+  }
 })

@@ -134,7 +134,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'runtime/node/test/agent/scenarios.sim.test.ts',
     'packages/consensus/test/explore.sim.test.ts',
     'packages/testkit/test/specs.e2e.test.ts',
-    'examples/phones/phones.sim.test.ts',
+    'lab/examples/test/phones.sim.test.ts',
   ],
   crashes: [
     'features/cluster/test/commands/cluster-crash.e2e.test.ts',
@@ -149,7 +149,7 @@ export const lab: Readonly<Record<string, readonly string[]>> = {
     'lab/test/job-workers-nats.e2e.test.ts',
     'lab/test/job-upgrade.e2e.test.ts',
     'lab/test/attached-upgrade.e2e.test.ts',
-    'examples/research-agent/research-agent.e2e.test.ts',
+    'lab/examples/test/research-agent.e2e.test.ts',
   ],
   projects: ['lab/test/projects.e2e.test.ts', 'lab/test/outdated-agent.e2e.test.ts'],
   authority: ['features/threshold/test/second-day.e2e.test.ts'],

@@ -59,5 +59,5 @@ test('the guides are there: architecture, performance, security, threats, and ex
   for (const page of ['ARCHITECTURE', 'SECURITY', 'THREAT_MODEL', 'docs/evidence/performance'])
     assert.ok(text(`${page}.md`).length > 1_000, page)
   for (const name of ['configurations.e2e', 'own-transport', 'phones.sim'])
-    assert.ok(existsSync(join(root, `examples/${name.split('.')[0]}/${name}.test.ts`)), name)
+    assert.ok(existsSync(join(root, `lab/examples/test/${name}.test.ts`)), name)
 })

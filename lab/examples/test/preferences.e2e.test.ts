@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { Preferences } from './preferences.ts'
+import { Preferences } from '../../../examples/preferences/preferences.ts'
 
 const start = (name: string) => createAgent({ name, listen: ['/ip4/127.0.0.1/tcp/0'] })
 

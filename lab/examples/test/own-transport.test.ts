@@ -16,8 +16,8 @@ import {
   type StreamTransport,
   TransportError,
 } from '@myelin/transport'
-import { command, commandAddress } from './command.ts'
-import { DuplexStream } from './duplex-stream.ts'
+import { command, commandAddress } from '../../../examples/own-transport/command.ts'
+import { DuplexStream } from '../../../examples/own-transport/duplex-stream.ts'
 
 verifies('R011', 'R051')
 
@@ -85,7 +85,7 @@ test('two agents talk over the standard streams of a process that one of them st
     transports: [command()],
     trust: [{ agent: remote }],
   })
-  const program = join(import.meta.dirname, 'remote-agent.ts')
+  const program = join(import.meta.dirname, '../../../examples/own-transport/remote-agent.ts')
   const words = [process.execPath, '--conditions=@myelin/source', program, home, agent.id]
   agent.sessions.learn({ agent: remote, addresses: [commandAddress(words)] })
   const answer = await agent.request(remote, 'data', Uint8Array.of(20, 20, 2))

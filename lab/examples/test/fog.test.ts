@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import { evening } from './city.ts'
+import { evening } from '../../../examples/fog/city.ts'
 
 for (const topology of ['hierarchical', 'star', 'mesh', 'hybrid'] as const) {
   test(`${topology}: the cloud hears all quarters, and phones that nobody can call hear each other`, {

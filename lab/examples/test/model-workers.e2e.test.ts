@@ -11,6 +11,8 @@ import { Installation, skipWithoutOwnNetwork } from '@myelin/fixtures/samples/in
 import { python } from '@myelin/fixtures/samples/python'
 import { eventually, patientMs } from '@myelin/testkit'
 
+const example = join(import.meta.dirname, '../../../examples/model-workers')
+
 /** The story never ends, so only a cancellation that reaches the generator lets the worker say "stopped". */
 const standIn = `import itertools, time
 
@@ -45,7 +47,7 @@ async function runExample(model: string | undefined) {
   await using opened = new AsyncDisposableStack()
   const installation = opened.use(await Installation.open({ hasOptional: false }))
   const cwd = mkdtempSync(join(installation.folder, 'example-'))
-  cpSync(import.meta.dirname, cwd, { recursive: true })
+  cpSync(example, cwd, { recursive: true })
   if (model !== undefined) writeFileSync(join(cwd, 'model.py'), model)
   const models = process.env.HF_HOME ?? join(homedir(), '.cache/huggingface')
   const own = { HOME: cwd, HF_HOME: models, HF_HUB_OFFLINE: '1', OMP_NUM_THREADS: '1' }

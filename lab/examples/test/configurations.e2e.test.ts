@@ -15,6 +15,8 @@ import {
 } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
 
+const example = join(import.meta.dirname, '../../../examples/configurations')
+
 verifies('R160')
 
 // The files that the configurations name lie in the current folder.
@@ -39,7 +41,7 @@ const pinOf = (certificate: string) => {
 
 /** The configuration of a file as it stands, but for ports and a folder that are free. */
 async function read(name: string, code: PartialConfiguration = {}): Promise<Configuration> {
-  const file = await readConfigurationFile(join(import.meta.dirname, name))
+  const file = await readConfigurationFile(join(example, name))
   assert.ok(file.ok, name)
   const loaded = loadConfiguration({ files: [file.value], code })
   assert.ok(loaded.ok, name)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createAgent, type NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { TaskBoard } from './board.ts'
+import { TaskBoard } from '../../../examples/task-board/board.ts'
 
 const listen = ['/ip4/127.0.0.1/tcp/0']
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createNetwork, RemoteStage, SeededRandom, splitWeights } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
 import { verifies } from '@myelin/testkit'
-import { startHelper, trainWithHelpers } from './train.ts'
+import { startHelper, trainWithHelpers } from '../../../examples/pipeline/train.ts'
 
 test('a network learns across agents, one of which is killed on the way', async () => {
   verifies('R296')

@@ -3,9 +3,9 @@ import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { after, before, test } from 'node:test'
 import type { NodeAgent } from '@myelin/node'
-import { openCluster } from './run.ts'
-import { keyValueServer } from './store.ts'
-import { chooseRate, voteOnRates } from './vote.ts'
+import { openCluster } from '../../../examples/cluster/run.ts'
+import { keyValueServer } from '../../../examples/cluster/store.ts'
+import { chooseRate, voteOnRates } from '../../../examples/cluster/vote.ts'
 
 let agents: readonly NodeAgent[] = []
 before(async () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { sharedPath, skipWithout } from '@myelin/testkit'
-import { openScenarios } from './agent.ts'
+import { openScenarios } from '../../../examples/a2a-scenarios/agent.ts'
 
 const files = ['core_operations.feature', 'streaming.feature']
 const folder = 'vectors/a2a'

@@ -15,7 +15,9 @@ import { eventually } from '@myelin/testkit'
 /** Each call waits for a file, which has the status of its answer. */
 const gatedModel = `import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import * as model from './stand-in.ts'
+import * as model from '../../../examples/research-agent/stand-in.ts'
+
+const example = join(import.meta.dirname, '../../../examples/research-agent')
 
 export async function complete(prompt) {
   while (!existsSync('permit')) await setTimeout(20)
@@ -61,7 +63,7 @@ test('no stored model call is made twice, whichever process is killed', {
     renameSync(join(cwd, 'draft'), join(cwd, file))
   }
   const linesOf = (file: string) => readFileSync(join(cwd, file), 'utf8').trim().split('\n')
-  cpSync(import.meta.dirname, cwd, { recursive: true })
+  cpSync(example, cwd, { recursive: true })
   renameSync(join(cwd, 'model.ts'), join(cwd, 'stand-in.ts'))
   write('model.ts', gatedModel)
   write('model.py', gatedPythonModel)

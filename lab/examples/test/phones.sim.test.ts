@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { verifies } from '@myelin/testkit'
-import { days } from './day.ts'
-import { night } from './night.ts'
-import { valley } from './valley.ts'
+import { days } from '../../../examples/phones/day.ts'
+import { night } from '../../../examples/phones/night.ts'
+import { valley } from '../../../examples/phones/valley.ts'
 
 test('phones and an orchestrator that never meet train one model, each round by all of them', async () => {
   const { weights, hours, meetings } = await days(1)

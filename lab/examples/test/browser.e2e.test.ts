@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { inChromium, openBrowser } from '@myelin/fixtures/browser/chromium'
-import { trainWithTabs } from './swarm.ts'
+import { trainWithTabs } from '../../../examples/browser/swarm.ts'
 
 test('two tabs and a local agent train one network, each round together', {
   ...inChromium,

@@ -3,9 +3,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { patientMs, runTool, sharedPath, skipWithout } from '@myelin/testkit'
 
+const example = join(import.meta.dirname, '../../../examples/learning')
+
 /** Returns the accuracy that an example prints at its end, and all that it prints. */
 async function run(file: string, ...words: string[]): Promise<readonly [number, string]> {
-  const program = ['--conditions=@myelin/source', join(import.meta.dirname, file), ...words]
+  const program = ['--conditions=@myelin/source', join(example, file), ...words]
   const { code, stdout, stderr } = await runTool(process.execPath, program, {
     timeoutMs: patientMs(170_000),
   })
