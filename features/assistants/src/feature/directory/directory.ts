@@ -69,10 +69,7 @@ export class Directory {
 
   constructor(parts: DirectoryParts) {
     this.#parts = parts
-    for (const row of parts.database.machines()) {
-      const reason = this.#load(row)
-      if (reason !== undefined) parts.database.aside.move('machine', { agent: row.agent }, reason)
-    }
+    for (const row of parts.database.machines()) this.#load(row)
   }
 
   /** The machines that count: this one, then the others of its owner, then the rest. */
@@ -235,26 +232,28 @@ export class Directory {
     })
   }
 
-  /** Returns why a stored roster does not count. */
-  #load(row: MachineRow): string | undefined {
+  /** A stored roster that does not count is set aside. */
+  #load(row: MachineRow): void {
     const { clock, database, self } = this.#parts
+    const [{ aside }, key] = [database, { agent: row.agent }]
     const seenMs = Math.min(row.seenMs, clock.wallMs())
     const roster = rosterType.decode(row.roster)
     const isOther = parseAgentId(row.agent).ok && row.agent !== self
     const machine = roster.ok && isOther ? readRoster(row.agent, roster.value, seenMs) : undefined
-    if (!roster.ok || machine === undefined) return 'it is no valid roster'
-    if (!this.isPartner(machine.owner)) return 'its owner is not accepted'
-    if (!this.isAdmitted(row.agent, machine.owner)) {
+    if (!roster.ok || machine === undefined) aside.move('machine', key, 'it is no valid roster')
+    else if (!this.isPartner(machine.owner))
+      aside.moveUndamaged('machine', key, 'its owner is not accepted')
+    else if (!this.isAdmitted(row.agent, machine.owner)) {
       this.#dismissed.take(row.agent, () => true)
-      return 'its machine is not trusted'
+      aside.moveUndamaged('machine', key, 'its machine is not trusted')
+    } else {
+      const entry = { ...machine, seenMs, statement: roster.value.machine, stored: row }
+      if (machine.leases.length === roster.value.leases.length) this.#others.set(row.agent, entry)
+      else {
+        aside.copy('machine', key, 'it has leases that cannot be true')
+        this.#keep(entry)
+      }
     }
-    const entry = { ...machine, seenMs, statement: roster.value.machine, stored: row }
-    if (machine.leases.length === roster.value.leases.length) this.#others.set(row.agent, entry)
-    else {
-      database.aside.copy('machine', { agent: row.agent }, 'it has leases that cannot be true')
-      this.#keep(entry)
-    }
-    return undefined
   }
 
   /** Stores what is believed of a roster. Keys that another machine has stated first stay there. */

@@ -23,16 +23,21 @@ export class AsideRows {
   /** Keeps a row as it is, before it is mended. */
   copy(table: MachineTable, key: RowKey, reason: string): void {
     copyAside(this.#database, { table, key, into: `aside_${table}` })
+    this.damaged += 1
     this.#report(table, key, reason)
   }
 
   move(table: MachineTable, key: RowKey, reason: string): void {
+    this.moveUndamaged(table, key, reason)
+    this.damaged += 1
+  }
+
+  moveUndamaged(table: MachineTable, key: RowKey, reason: string): void {
     moveAside(this.#database, { table, key, into: `aside_${table}` })
     this.#report(table, key, reason)
   }
 
   #report(table: MachineTable, key: RowKey, reason: string): void {
-    if (!/not (?:trusted|accepted)$/.test(reason)) this.damaged += 1
     const [row, keptIn] = [Object.values(key).join(' '), `aside_${table}`]
     this.#logger.log('warn', 'assistants-row-set-aside', { table, row, reason, keptIn })
   }
