@@ -9,6 +9,8 @@ export interface ChildExit {
   readonly code: number | null
   readonly signal: string | null
   readonly stderr: string
+  /** The error with which it has ended, if it ran with `--json`. */
+  readonly error?: { readonly code: string; readonly message: string } | undefined
 }
 
 export interface ChildOptions {
@@ -22,6 +24,7 @@ export interface ChildOptions {
 
 /** The end of a child's standard error is kept, to say why it died. */
 const stderrKeptMax = 4096
+const documentKeptMax = 65_536
 
 export class Child {
   readonly pid: number
@@ -40,9 +43,12 @@ export class Child {
     this.#process = child
     this.pid = child.pid ?? 0
     let stderr = ''
+    // A command prints its error last, as a JSON document of several lines.
+    let document = ''
     createInterface({ input: child.stdout }).on('line', (text) => {
       const line = parseProcessLine(text)
       if (line !== undefined) onLine(line)
+      else document = text === '{' ? text : (document + text).slice(0, documentKeptMax)
     })
     child.stderr.on('data', (chunk: Buffer) => {
       stderr = (stderr + chunk.toString('utf8')).slice(-stderrKeptMax)
@@ -56,7 +62,8 @@ export class Child {
         resolve()
       })
       child.on('close', (code, signal) => {
-        onExit({ code, signal, stderr: stderr.trim() })
+        const { error } = Object(parseProcessLine(document))
+        onExit({ code, signal, stderr: stderr.trim(), error })
         resolve()
       })
     })

@@ -91,13 +91,11 @@ export async function coordinateTables(
         words: ['learn', 'join', '-', '--json', ...words],
         input: await agent.invite({ roles: ['worker'] }),
         onLine: (line) => hear(line as SiteLine),
-        onExit: ({ code, signal: name, stderr }) => {
-          const refusal = /^error: LEARNING_DATASET_INVALID: (.*)$/m.exec(stderr)?.[1]
-          if (outcome === undefined)
-            fail(
-              refusal ??
-                `a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`,
-            )
+        onExit: ({ code, signal: name, stderr, error }) => {
+          if (outcome !== undefined) return
+          if (error?.code === 'LEARNING_DATASET_INVALID') fail(error.message)
+          else
+            fail(`a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`)
         },
       })
       sites.push(site)
