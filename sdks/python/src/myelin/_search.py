@@ -33,7 +33,7 @@ async def find_door(home: Path | None, deadline: float) -> Path:
             return Path(told["socket"])
         code, message = told["error"]["code"], told["error"]["message"]
         if code not in _ABSENT:
-            reason = "it is too old; upgrade it" if code == "CLI_USAGE" and "--find" in message else message
+            reason = f"{message}; if the command is too old, upgrade it" if code == "CLI_USAGE" else message
             raise MyelinError("NODE_CONFIGURATION", f'"myelin door --find" has failed: {reason}', "usage")
         if time.monotonic() >= deadline:
             raise AgentGone(message)
