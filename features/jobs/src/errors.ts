@@ -107,3 +107,7 @@ export function rewoundJob(id: string, index: number): JobError {
   const message = `a later attempt of the job ${id} has replaced its parts from number ${index} on; read them again, or pass onRewind`
   return jobError('JOB_REWOUND', message)
 }
+
+export function secondGreeting(): JobError {
+  return jobError('JOB_PROTOCOL', 'a line serves one worker')
+}

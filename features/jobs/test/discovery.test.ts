@@ -184,3 +184,23 @@ test('wrong names and options are refused by name', async (t) => {
   await assert.rejects(jobs.get('1'), { code: 'JOB_INPUT' })
   assert.deepEqual(await jobs.queues(), [])
 })
+
+test('an agent without jobs declines a worker with its feature closed, and calls it for its first job', async (t) => {
+  const { boot, guestOf } = scene(t)
+  const hand = await boot('hand')
+  const boss = await guestOf(hand, 'boss')
+  await eventually(() => hand.peers().length === 1)
+  // With a version, a worker is ready only when its peers have answered.
+  await hand.jobs.work('work', ({ from }) => from, { version: 2 }).ready
+  assert.equal(boss.features.list().find(({ name }) => name === 'jobs')?.isOpen, false)
+  assert.equal(await (await boss.jobs.submit('work')).result(), boss.id)
+})
+
+test('a worker that names an agent without jobs is served from its first greeting', async (t) => {
+  const { boot, guestOf } = scene(t)
+  const hub = await boot('hub')
+  const hand = await guestOf(hub, 'hand')
+  await hand.jobs.work('work', () => 'done', { at: hub.id, version: 2 }).ready
+  assert.equal((await hub.jobs.queues())[0]?.workers.length, 1)
+  assert.equal(await (await hub.jobs.submit('work')).result(), 'done')
+})

@@ -37,10 +37,12 @@ import type { Overview } from '../overview.ts'
 import { declaredBy, type Queue, queueParts } from '../queue-contracts.ts'
 import { taskDigest } from '../result-proof.ts'
 import { Retrier } from '../retrier.ts'
-import type { ByteStream } from '../rpc/rpc-stream.ts'
+import type { Greeting, LeaseTerms } from '../rpc/records.ts'
+import type { ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
 import { inSendSpan } from '../spans.ts'
 import { credentialsOf } from './answer-rights.ts'
 import { Backends } from './backends.ts'
+import type { DeclinedWorkers } from './declined-workers.ts'
 import { deleteAll } from './delete-all.ts'
 import { WorkerSearch } from './discovery.ts'
 import type { JobsHost } from './host.ts'
@@ -51,10 +53,10 @@ import { callType, jobsFile } from './names.ts'
 import { allows } from './rights.ts'
 import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
-export async function openJobs(host: JobsHost): Promise<Jobs> {
+export async function openJobs(host: JobsHost, declined: DeclinedWorkers): Promise<Jobs> {
   await using undo = new AsyncDisposableStack()
   const tracing = undo.use(await host.core.openTracer())
-  const jobs = new Jobs(host, tracing)
+  const jobs = new Jobs(host, tracing, declined)
   undo.move()
   return jobs
 }
@@ -69,10 +71,14 @@ export class Jobs {
   readonly #server: KeeperServer
   readonly #search: WorkerSearch
 
-  constructor(host: JobsHost, tracing: { readonly tracer: Tracer } & AsyncDisposable) {
+  constructor(
+    host: JobsHost,
+    tracing: { readonly tracer: Tracer } & AsyncDisposable,
+    declined: DeclinedWorkers,
+  ) {
     const { fabric, home, settings } = host
     const path = home.path === undefined ? undefined : join(home.path, jobsFile)
-    const search = new WorkerSearch(host, () => this.own.keeper)
+    const search = new WorkerSearch(host, () => this.own.keeper, declined)
     this.#host = host
     this.#tracing = tracing
     this.#retrier = new Retrier(host.clock)
@@ -102,7 +108,7 @@ export class Jobs {
     this.#server = new KeeperServer({
       host,
       backend: this.own,
-      declined: (one) => search.declined(one),
+      declined: (one) => declined.add(one),
     })
     this.workers = new Workers({ host, tracer: tracing.tracer, retrier: this.#retrier })
     host.handle(callType, ({ from }) => this.workers.meet(from))
@@ -330,6 +336,11 @@ export class Jobs {
   /** Serves a stream that a peer has opened, until it ends. */
   accept(stream: ByteStream & { readonly type: string }, from: AgentId): Promise<void> {
     return this.#server.accept(stream, from)
+  }
+
+  /** Serves a worker that has greeted before the feature was open. */
+  adopt(rpc: RpcStream, from: AgentId, greeting: Greeting): LeaseTerms | undefined {
+    return this.#server.adopt(rpc, from, greeting)
   }
 
   /** Those of brokers are as of the last call of `health`. */

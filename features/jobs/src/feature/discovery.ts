@@ -9,6 +9,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Keeper } from '../keeper/keeper.ts'
 import { calledPeersMax } from '../limits.ts'
 import type { QueueWorker } from '../worker.ts'
+import type { DeclinedWorkers } from './declined-workers.ts'
 import type { JobsHost } from './host.ts'
 import { callType, resourceOf, workerHint, workType } from './names.ts'
 import { PeerSource } from './peer-source.ts'
@@ -75,8 +76,7 @@ export class KeeperSearch implements Disposable {
 export class WorkerSearch implements Disposable {
   readonly #host: JobsHost
   readonly #keeper: () => Keeper | undefined
-  /** Connected workers that were told that there are no jobs here. */
-  readonly #declined = new Set<AgentId>()
+  readonly #declined: DeclinedWorkers
   /** Queues that were reported for having no worker. */
   #unserved = new Set<string>()
   readonly #calling = new Set<AgentId>()
@@ -84,21 +84,15 @@ export class WorkerSearch implements Disposable {
   #round = 0
   #isClosed = false
 
-  constructor(host: JobsHost, keeper: () => Keeper | undefined) {
+  constructor(host: JobsHost, keeper: () => Keeper | undefined, declined: DeclinedWorkers) {
     this.#host = host
     this.#keeper = keeper
-  }
-
-  declined(worker: AgentId): void {
-    for (const other of this.#declined)
-      if (!this.#host.fabric.isConnected(other)) this.#declined.delete(other)
-    this.#declined.add(worker)
+    this.#declined = declined
   }
 
   /** Call this when the agent has begun to keep jobs. */
   opened(): void {
-    for (const worker of this.#declined) this.#nudge(worker)
-    this.#declined.clear()
+    for (const worker of this.#declined.take()) this.#nudge(worker)
     this.start()
   }
 

@@ -7,6 +7,7 @@ import type { WorkOptions } from '../options.ts'
 import { workTerms } from '../work-terms.ts'
 import type { Jobs } from './agent-jobs.ts'
 import type { AttachedJobs } from './attached/attached-jobs.ts'
+import { DeclinedWorkers } from './declined-workers.ts'
 import type { JobsCore, WorkHost } from './host.ts'
 import { type JobWorker, startWorker } from './job-worker.ts'
 import {
@@ -76,7 +77,7 @@ export interface JobMembers {
 }
 
 interface Shape {
-  readonly attached: { readonly members: JobMembers }
+  readonly attached: { readonly members: JobMembers; readonly declined: DeclinedWorkers }
   readonly common: { readonly jobs: AttachedJobs }
   readonly core: JobsCore
   readonly methods: JobMethods
@@ -97,17 +98,20 @@ export const jobs: Feature<Jobs, typeof settings, Shape> = {
       ? await (await import('./restored-jobs.ts')).restoreJobs(restoring)
       : [],
   attach: (host, slot) => {
+    const declined = new DeclinedWorkers((worker) => host.fabric.isConnected(worker))
     for (const type of [submitType, workType])
-      host.fabric.handleStream(type, async (stream, from) =>
-        (await slot.open()).accept(stream, from),
-      )
+      host.fabric.handleStream(type, async (stream, from) => {
+        if (type === submitType || slot.running) return (await slot.open()).accept(stream, from)
+        const { answerWorker } = await import('./idle-keeper.ts')
+        await answerWorker(stream, from, { host, slot, declined })
+      })
     const work: AgentJobs['work'] = (queue: string | Contract, handler: unknown, options = {}) =>
       startWorker(() => slot.open(), workTerms(queue, handler, options))
     const health = async () =>
       isBrokerAddress(host.settings.jobs.at ?? '') ? await (await slot.open()).health() : []
-    return { members: { jobs: { ...forwardTo(slot, methods), work } }, health }
+    return { members: { jobs: { ...forwardTo(slot, methods), work } }, health, declined }
   },
-  open: async (host) => (await import('./agent-jobs.ts')).openJobs(host),
+  open: async (host, { declined }) => (await import('./agent-jobs.ts')).openJobs(host, declined),
   control: async () => (await import('./control.ts')).jobControl,
   dashboardView: {
     title: 'Jobs',

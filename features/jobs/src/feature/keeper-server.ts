@@ -2,7 +2,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import type { JobStatus, Page, PageQuery } from '../backend.ts'
-import { closed, type JobError, jobError, unknownJob } from '../errors.ts'
+import { closed, type JobError, jobError, secondGreeting, unknownJob } from '../errors.ts'
 import { bytesOf } from '../job-rules.ts'
 import type { JournalEntry } from '../journal.ts'
 import { type Caller, missingRight } from '../keeper/caller.ts'
@@ -15,7 +15,7 @@ import { briefInputBytesMax, stepNameBytesMax, workersPerPeerMax } from '../limi
 import { beat, keeperNotices, shortSubmitCalls, submitterCalls, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
 import { PageChains } from '../rpc/page-chains.ts'
-import type { Greeting } from '../rpc/records.ts'
+import type { Greeting, LeaseTerms } from '../rpc/records.ts'
 import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
 import type { JobsHost } from './host.ts'
 import { approveType, manageType, resourceOf, submitType, workType } from './names.ts'
@@ -43,19 +43,31 @@ export class KeeperServer {
   /** Resolves when the stream has ended. */
   async accept(stream: ByteStream & { readonly type: string }, from: AgentId): Promise<void> {
     const rpc = new RpcStream(stream, this.#parts.host.clock, from)
-    const others = [...this.#rpcs.values()].filter((agent) => agent === from)
-    const isAway = this.#isClosed || !this.#parts.host.settings.jobs.servesPeers
-    if (isAway || others.length > workersPerPeerMax) return rpc.close(closed('agent'))
-    this.#rpcs.set(rpc, from)
+    if (!this.#admits(rpc, from)) return
     if (stream.type === submitType) this.#serveSubmitter(rpc, from)
     else this.#serveWorker(rpc, from)
     await rpc.start({ onlyAnswers: stream.type === submitType }).ended
-    this.#rpcs.delete(rpc)
+  }
+
+  /** Takes over the stream of a worker, and answers the greeting that it has brought. */
+  adopt(rpc: RpcStream, from: AgentId, greeting: Greeting): LeaseTerms | undefined {
+    return this.#admits(rpc, from) ? this.#serveWorker(rpc, from)(greeting) : undefined
   }
 
   close(): void {
     this.#isClosed = true
     for (const rpc of this.#rpcs.keys()) rpc.close(closed('agent'))
+  }
+
+  /** Counts a stream until it ends, or closes it. */
+  #admits(rpc: RpcStream, from: AgentId): boolean {
+    const others = [...this.#rpcs.values()].filter((agent) => agent === from)
+    const isAway = this.#isClosed || !this.#parts.host.settings.jobs.servesPeers
+    if (isAway || others.length > workersPerPeerMax) rpc.close(closed('agent'))
+    if (rpc.isEnded) return false
+    this.#rpcs.set(rpc, from)
+    void rpc.ended.then(() => this.#rpcs.delete(rpc))
+    return true
   }
 
   #serveSubmitter(rpc: RpcStream, agent: AgentId): void {
@@ -124,7 +136,8 @@ export class KeeperServer {
       })
   }
 
-  #serveWorker(rpc: RpcStream, agent: AgentId): void {
+  /** Returns what answers its greeting. */
+  #serveWorker(rpc: RpcStream, agent: AgentId): (greeting: Greeting) => LeaseTerms | undefined {
     const { host, backend } = this.#parts
     const { leaseMs } = host.settings.jobs
     let serving:
@@ -135,15 +148,16 @@ export class KeeperServer {
         throw jobError('JOB_LOST', 'this worker has no jobs here')
       return serving
     }
-    rpc.serve(workerCalls.serve, (greeting) => {
-      if (serving !== undefined) throw jobError('JOB_PROTOCOL', 'a line serves one worker')
+    const greet = (greeting: Greeting): LeaseTerms | undefined => {
+      if (serving !== undefined) throw secondGreeting()
       if (!this.#may(agent, workType, greeting.queue)) throw notWorker(agent, greeting.queue)
       const keeper = greeting.insists ? backend.open() : backend.openIfUsed()
       if (keeper === undefined) return void this.#parts.declined(agent)
       const link = this.#linkOf(rpc, agent, greeting)
       serving = { keeper, link, registration: keeper.serve(link, greeting.holds) }
       return { leaseMs, isDurable: host.home.path !== undefined }
-    })
+    }
+    rpc.serve(workerCalls.serve, greet)
     rpc.serve(workerCalls.drain, () => serving?.registration.drain())
     rpc.serve(workerCalls.limit, (count) => serving?.registration.limit(count))
     rpc.serve(workerCalls.report, ({ id, fence, report }) => {
@@ -199,6 +213,7 @@ export class KeeperServer {
       silent: (): void => lose({ reason: `its worker was silent for ${leaseMs} ms`, graceMs: 0 }),
     })
     void rpc.ended.then(() => lose(workerLost))
+    return greet
   }
 
   #linkOf(
