@@ -45,6 +45,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/bench/idle-heap.ts',
       summary: 'list what an idle session keeps on the heap',
     },
+    'path-files': {
+      file: 'lab/bench/path-files.ts',
+      summary: 'list the files through which a mail, a request or a message runs',
+    },
     'passing-peers': {
       file: 'lab/bench/passing-peers.ts',
       summary: 'measure what thousands of peers leave behind that have come and gone',
