@@ -2,7 +2,6 @@
 // package.json chooses under the condition `browser`.
 
 import { randomFillSync } from 'node:crypto'
-import { markAsUntransferable } from 'node:worker_threads'
 
 export { isUtf8 } from 'node:buffer'
 
@@ -74,23 +73,31 @@ function runLastCallbacks(): void {
 
 /** `Buffer.from` has a pool too, but takes twice as long for a short text. */
 const poolBytes = 8192
-let pool: { readonly bytes: Buffer; readonly memory: ArrayBufferLike; used: number } | undefined
+let pool:
+  | {
+      readonly bytes: Buffer
+      readonly memory: ArrayBufferLike
+      readonly offset: number
+      used: number
+    }
+  | undefined
 
 /** Encodes text that is no key and is soon dropped. Short results share their memory. */
 export function utf8EncodePooled(text: string): Uint8Array {
   // A code unit takes at most three bytes.
   const bytesMax = 3 * text.length
-  if (bytesMax > poolBytes / 2) {
+  // A piece of the pool of Node.js cannot be transferred to a thread, which would empty all results in it.
+  if (bytesMax > poolBytes / 2 || poolBytes >= Buffer.poolSize / 2) {
     const { buffer, byteOffset, length } = Buffer.from(text)
     return new Uint8Array(buffer, byteOffset, length)
   }
   if (pool === undefined || pool.used + bytesMax > poolBytes) {
-    const bytes = Buffer.alloc(poolBytes)
-    markAsUntransferable(bytes.buffer)
-    pool = { bytes, memory: bytes.buffer, used: 0 }
+    const bytes = Buffer.allocUnsafe(poolBytes).fill(0)
+    pool = { bytes, memory: bytes.buffer, offset: bytes.byteOffset, used: 0 }
   }
-  const encoded = new Uint8Array(pool.memory, pool.used, pool.bytes.write(text, pool.used))
-  pool.used += encoded.length
+  const length = pool.bytes.write(text, pool.used)
+  const encoded = new Uint8Array(pool.memory, pool.offset + pool.used, length)
+  pool.used += length
   return encoded
 }
 
