@@ -22,6 +22,7 @@ const agent = [
   'features/cluster/src/message-types.ts',
   'features/dark/src/feature/attach.ts',
   'features/onion/src/feature/agent-onion.ts',
+  'packages/transport/src/site-address.ts',
 ]
 
 /** By each start, the modules that it imports, at once or later. What these import at once is added. */
@@ -43,6 +44,8 @@ export const starts: Readonly<Record<string, readonly string[]>> = {
     'runtime/agent/src/health/void-settings/void-settings.ts',
     'runtime/agent/src/requirements/start-options.ts',
   ],
+  // Every worker among the peers of an agent asks it for jobs.
+  asked: ['features/jobs/src/feature/idle-keeper.ts'],
 }
 
 /** What only an agent loads is cut behind these packages, so that a program that imports one of them gets no whole agent. */

@@ -11,6 +11,7 @@ import { pathToFileURL } from 'node:url'
 import { outlineOf } from './api/outline.ts'
 import { StabilityTags } from './api/tags.ts'
 import { bundlePackage, isContained } from './bundle.ts'
+import { layScripts } from './bundle-scripts.ts'
 import { layManual, withInstalledPaths } from './docs/packed-manual.ts'
 import { packagePath } from './layers/workspaces.ts'
 import { layBundled } from './release/bundled.ts'
@@ -62,7 +63,7 @@ async function layPackage(): Promise<void> {
   await layEntry(own.version)
   for (const { types } of Object.values(own.exports))
     writeFileSync(types, typeHeader + readFileSync(types, 'utf8'))
-  layManifest(workspaces)
+  await layManifest(workspaces)
   layManual(root, target)
 }
 
@@ -71,7 +72,7 @@ async function layPackage(): Promise<void> {
  * packages stand only in `peerDependenciesMeta`. pnpm and Yarn then link those that the project has, and npm resolves none of
  * them: with any range, even `*`, their own peer dependencies could conflict with the project.
  */
-function layManifest(workspaces: readonly Manifest[]): void {
+async function layManifest(workspaces: readonly Manifest[]): Promise<void> {
   const isForUsers = (key: string) =>
     !/^(@myelin.source|allowScripts|devDep.*|files|private|scripts|workspaces)$/.test(key)
   const text = readFileSync('package.json', 'utf8').replaceAll('./dist/package/', './')
@@ -79,6 +80,7 @@ function layManifest(workspaces: readonly Manifest[]): void {
   for (const name of workspaces.flatMap((one) => Object.keys(one.peerDependencies ?? {})))
     manifest.peerDependenciesMeta[name] = { optional: true }
   refuseOtherRuntimes(target, manifest.exports)
+  manifest.imports = await layScripts(target, manifest.version)
   writeFileSync(join(target, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   copyFileSync('LICENSE', join(target, 'LICENSE'))
   cpSync('packages/authority/contracts', join(target, 'contracts'), { recursive: true })
@@ -138,7 +140,7 @@ async function layEntry(version: string): Promise<void> {
   const fileOf = (name: string): string => {
     const file = files[name] ?? 'node'
     const pinned = `${file}-${version}.mjs`
-    writeFileSync(join(target, pinned), `export * from './${file}.mjs'\n`)
+    writeFileSync(join(target, pinned), `export * from "./${file}.mjs";\n`)
     return pinned
   }
   const names = Object.keys(all).filter((name) => name in values)

@@ -13,6 +13,7 @@ import {
 import { tryPackage } from '@myelin/fixtures/package/package-trial'
 import { patientMs, runTool } from '@myelin/testkit'
 import { checkLibraries } from './package-libraries.ts'
+import { checkScripts } from './package-scripts.ts'
 import { checkHovers, checkInstalledLinks } from './package-texts.ts'
 
 const root = resolve(import.meta.dirname, '../../..')
@@ -33,6 +34,7 @@ test('the package installs from its tarball, and program and command run', {
     assert.ok(existsSync(join(folder, 'node_modules/myelin/contracts', name)), name)
   await checkBill(folder)
   await checkLibraries(folder)
+  await checkScripts(folder)
   await checkOtherRuntimes(folder)
   await checkOptionalPart(folder)
   await installBeside(folder, '@types/node')
