@@ -7,6 +7,8 @@ export const packetHeaderBytes = 10
 
 /** Payloads below this size are not compressed, in bytes. */
 export const compressionThresholdBytesDefault = 512
+/** Level 1 is within a few per cent of level 3 for messages, and takes three quarters of the time. */
+export const zstdLevel = 1
 
 /** The default maximum size of decompressed data, in bytes. */
 export const decompressedBytesMaxDefault = 16 * mib

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
-import { zstdCompressSync } from 'node:zlib'
+import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { concatBytes, hexDecode, utf8Encode } from '@myelin/base'
 import { verifies } from '@myelin/testkit'
 import {
@@ -12,6 +12,7 @@ import {
   lz4Decompress,
   lz4TargetFull,
 } from '@myelin/wire'
+import { directZstd } from '../src/platform/direct-zstd.ts'
 
 const both: readonly CompressionName[] = ['lz4', 'zstd']
 
@@ -229,4 +230,25 @@ test('zstd output of node itself is read, and more input than a peer takes is mi
   assert.deepEqual(decompress('zstd', zstdCompressSync(input)), { ok: true, value: input })
   const tooLong = new Uint8Array(16_777_217)
   assert.throws(() => compress('lz4', tooLong), { code: 'WIRE_COMPRESSION_INPUT' })
+})
+
+const engine = directZstd()
+
+test('direct calls of libzstd agree with node:zlib, whatever came before', {
+  skip: engine === undefined && 'this process cannot call libzstd',
+}, () => {
+  const text = utf8Encode('Why do neurons need myelin? '.repeat(600))
+  const first = engine?.compress(text.subarray(0, 1000))
+  for (const length of [0, 1, 512, 1000, 16_384])
+    for (const bytes of [text.slice(0, length), noise(length)]) {
+      const frame = engine?.compress(bytes) ?? assert.fail(`no frame for ${length} bytes`)
+      assert.deepEqual(new Uint8Array(zstdDecompressSync(frame)), bytes)
+      assert.deepEqual(engine?.decompress(zstdCompressSync(bytes), length), bytes)
+      assert.equal(engine?.decompress(frame.subarray(0, -1), length), undefined)
+      for (const wrong of [length + 1, length - 1].filter((one) => one >= 0))
+        assert.equal(engine?.decompress(frame, wrong), undefined)
+    }
+  assert.deepEqual(engine?.compress(text.subarray(0, 1000)), first)
+  assert.equal(engine?.compress(text.subarray(0, 16_385)), undefined)
+  assert.equal(engine?.decompress(zstdCompressSync(text), text.length), undefined)
 })

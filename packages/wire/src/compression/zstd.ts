@@ -1,20 +1,19 @@
-// Zstandard (RFC 8878) with node:zlib, and with checks that node:zlib lacks. The structure of the
-// frame is checked before the decompressor gets a byte: there has to be exactly one complete frame
+// Zstandard (RFC 8878) with the libzstd of Node.js, and with checks that it lacks. The structure of
+// the frame is checked before the decompressor gets a byte: there has to be exactly one complete frame
 // that declares a size within the limit. So a decompression bomb is refused after reading its
 // header. The decompressor's window needs no limit of its own, because libzstd uses no more than
 // the declared size.
 
 import { err, ok, type Result } from '@myelin/base'
-import { constants, zstdCompressSync, zstdDecompressSync } from '#platform'
+import { constants, directZstd, zstdCompressSync, zstdDecompressSync } from '#platform'
+import { zstdLevel } from '../limits.ts'
 import type { CompressionFault } from './compression-fault.ts'
 
-/**
- * Level 1 is within a few per cent of level 3 for messages, and takes three quarters of the time.
- */
-const compressOptions = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
-
 export function zstdCompress(bytes: Uint8Array): Uint8Array {
-  return asPlainBytes(zstdCompressSync(bytes, compressOptions))
+  const direct = directZstd()?.compress(bytes)
+  if (direct !== undefined) return direct
+  const params = { [constants.ZSTD_c_compressionLevel]: zstdLevel }
+  return asPlainBytes(zstdCompressSync(bytes, { params }))
 }
 
 export function zstdDecompress(
@@ -23,6 +22,8 @@ export function zstdDecompress(
 ): Result<Uint8Array, CompressionFault> {
   const declared = checkZstdFrame(bytes, outputBytesMax)
   if (!declared.ok) return declared
+  const direct = directZstd()?.decompress(bytes, declared.value)
+  if (direct !== undefined) return ok(direct)
   try {
     // node:zlib does not accept an output limit of 0.
     const options = { maxOutputLength: Math.max(1, declared.value) }

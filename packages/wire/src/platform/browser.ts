@@ -6,6 +6,7 @@ import { WireError } from '../errors.ts'
 export const constants = { ZSTD_c_compressionLevel: 100 } as const
 
 export const crc32 = missing('CRC-32')
+export const directZstd = missing('Zstandard')
 export const zstdCompressSync = missing('Zstandard')
 export const zstdDecompressSync = missing('Zstandard')
 

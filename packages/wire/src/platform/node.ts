@@ -2,3 +2,4 @@
 // package.json chooses under the condition `browser`.
 
 export { constants, crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+export { directZstd } from './direct-zstd.ts'
