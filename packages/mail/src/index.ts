@@ -23,6 +23,7 @@ export { Mailbox, type MailboxOptions, type MailboxStats } from './mailbox/mailb
 export { MemoryMailStore } from './mailbox/memory-store.ts'
 export { joinCosts, type RouteCost, type RoutePreference, scoreOf } from './mailbox/navigator.ts'
 export type { PathExplanation } from './mailbox/path-choice.ts'
+export { usualCostOf } from './mailbox/path-choice.ts'
 export { tooLargeForPath } from './mailbox/path-faults.ts'
 export {
   type DeadLetter,
@@ -53,7 +54,6 @@ export {
   signReceipts,
 } from './mailbox/receipts.ts'
 export { standInMail } from './mailbox/stand-in.ts'
-export { usualCostOf } from './mailbox/usual-costs.ts'
 export { ignoreEnded } from './reading/ends.ts'
 export type { QueueReaderOptions, ReaderGap } from './reading/read-queue.ts'
 export type { MessageReader } from './reading/reader.ts'

@@ -10,7 +10,7 @@ import type { MailOptions } from '@myelin/mail'
 import { Database } from '@myelin/storage'
 import { lazyNumbersReserved } from '../src/store/lane-rows.ts'
 import { countMail } from '../src/store/mail-count.ts'
-import { unwrittenMsMax } from '../src/store/unwritten-mail.ts'
+import { unwrittenMsMax } from '../src/store/stored-outbox.ts'
 import { sceneOf, turns } from './mail-scene.ts'
 
 /** No receipt is late until the test says so. */

@@ -2,12 +2,20 @@
 // gives them to a path that reaches it. Unconfirmed mail is sent again; the recipient recognises
 // repeated numbers.
 
-import { atEndOfTurn, type Clock, type Logger, type Random, withDeadline } from '@myelin/base'
+import {
+  atEndOfTurn,
+  type Clock,
+  type Logger,
+  type Random,
+  type Timer,
+  withDeadline,
+} from '@myelin/base'
 import { checkOptions, FabricError } from '@myelin/connections'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import { mailReceiptsTypeName } from '@myelin/wire'
-import { isSession, type MailRefusal } from './batch-choice.ts'
+import { expired, isSession, type MailRefusal } from './batch-choice.ts'
+import { MailCancellation } from './cancellation.ts'
 import { MailCarrier } from './carrier.ts'
 import type { DeadLetters } from './dead-letters.ts'
 import { isOfOtherContent, keyReused } from './key-reuse.ts'
@@ -16,16 +24,25 @@ import { mailIdBytes } from './mail-codec.ts'
 import { type MailOptions, mailRules, requireOptions } from './mail-options.ts'
 import type { MailTraces } from './mail-traces.ts'
 import type { PathChoice, PathRequest } from './path-choice.ts'
-import type { DeadLetter, Mail, MailStore } from './ports.ts'
+import type { DeadLetter, Mail, MailStore, WantedReceipt } from './ports.ts'
 import { type Receipt, reaches } from './receipt.ts'
 import { failure, ReceiptIntake } from './receipt-intake.ts'
-import { ReceiptWaits } from './receipt-waits.ts'
 import type { ReceiptFault, ReceiptSigner } from './receipts.ts'
-import { type Lane, laneOf, type Recipient, releaseRecipient, waitingMails } from './recipient.ts'
+import {
+  type Lane,
+  laneOf,
+  type Recipient,
+  releaseRecipient,
+  type Waiter,
+  waitingMails,
+} from './recipient.ts'
 import { RecipientTable } from './recipient-table.ts'
 import { fingerprintOf, SentKeys, type SentMail } from './sent-keys.ts'
 import { unused } from './tally.ts'
 import { Withdrawal } from './withdrawal.ts'
+
+/** Mails that expire shortly after each other are handled together. */
+const watchMsMin = 100
 
 export interface OutgoingParts {
   readonly signer: ReceiptSigner
@@ -379,4 +396,81 @@ function isForOtherContent({ fingerprint, receipt }: SentMail, draft: Draft): bo
 /** The id is the same in every process, and reveals nothing without the key. */
 function keyedId(to: AgentId, key: string): Uint8Array {
   return sha256(new TextEncoder().encode(`myelin mail ${to} ${key}`)).slice(0, mailIdBytes)
+}
+
+interface WaitParts {
+  readonly clock: Clock
+  readonly carrier: Pick<MailCarrier, 'attempt'>
+  readonly recipients: Pick<RecipientTable, 'values'>
+  /** For mail whose sender names none. */
+  readonly ttlMs: number | undefined
+  giveUp(lane: Lane, sequence: number, error: Error): void
+}
+
+/**
+ * Callers that wait for the receipt of a mail. The mail is given up when their signal aborts or its
+ * time to live ends. `ReceiptIntake` settles their promises.
+ */
+class ReceiptWaits {
+  readonly #parts: WaitParts
+  #watch: { readonly untilMs: number; readonly timer: Timer } | undefined
+
+  constructor(parts: WaitParts) {
+    this.#parts = parts
+  }
+
+  wait(
+    lane: Lane,
+    sequence: number,
+    level: WantedReceipt,
+    { signal, ttlMs }: MailOptions,
+  ): Promise<Receipt> {
+    const untilMs = this.#parts.clock.monotonicMs() + (ttlMs ?? this.#parts.ttlMs ?? Infinity)
+    if (untilMs < Infinity) this.#watchTime(untilMs)
+    const release = signal && this.#giveUpOn(signal, lane, sequence)
+    return new Promise((resolve, reject) => {
+      const waiter: Waiter = { level, untilMs, resolve, reject, release }
+      const waiters = lane.waiters.get(sequence)
+      if (waiters === undefined) lane.waiters.set(sequence, [waiter])
+      else waiters.push(waiter)
+    })
+  }
+
+  close(): void {
+    this.#watch?.timer.cancel()
+  }
+
+  /** Returns a function that ends the observation of the signal. */
+  #giveUpOn(signal: AbortSignal, lane: Lane, sequence: number): () => void {
+    const onAbort = () =>
+      this.#parts.carrier.attempt(() =>
+        this.#parts.giveUp(lane, sequence, new MailCancellation(signal.reason)),
+      )
+    signal.addEventListener('abort', onAbort, { once: true })
+    return () => signal.removeEventListener('abort', onAbort)
+  }
+
+  /** There is one timer for all waiting callers, because most get their receipt long before. */
+  #watchTime(untilMs: number): void {
+    const { clock } = this.#parts
+    if (this.#watch !== undefined && this.#watch.untilMs <= untilMs) return
+    this.#watch?.timer.cancel()
+    const delayMs = Math.max(watchMsMin, untilMs - clock.monotonicMs())
+    const timer = clock.setTimer(delayMs, () => {
+      this.#watch = undefined
+      this.#parts.carrier.attempt(() => this.#expireWaiters(clock.monotonicMs()))
+    })
+    this.#watch = { untilMs, timer }
+  }
+
+  #expireWaiters(nowMs: number): void {
+    let nextMs = Number.POSITIVE_INFINITY
+    for (const { lanes } of this.#parts.recipients.values())
+      for (const lane of lanes)
+        for (const [sequence, waiters] of lane.waiters)
+          for (const waiter of waiters)
+            if (waiter.untilMs <= nowMs) this.#parts.giveUp(lane, sequence, expired(lane))
+            else nextMs = Math.min(nextMs, waiter.untilMs)
+    if (nextMs < Number.POSITIVE_INFINITY) this.#watchTime(nextMs)
+  }
 }

@@ -3,11 +3,19 @@
 
 import { hiddenError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import { type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
+import { joinCosts, type RouteCost, type RoutePreference, scoreOf } from './navigator.ts'
 import type { OwnMail } from './own-mail.ts'
 import { type PathFaults, tooLargeForPath } from './path-faults.ts'
 import type { MailPath, MailPathName, PathState } from './ports.ts'
-import { usualCostOf } from './usual-costs.ts'
+
+const bytesPerMs = 1000
+/** A phone keeps its modem or Wi-Fi awake for a second at 100 mA, and longer for more bytes. */
+const wakeMah = 100 / 3600
+
+/** The recipient fetches its mail later, and the relay sees who wrote it. */
+const relayStay: RouteCost = { latencyMs: 60_000, energyMah: 0, attempts: 1.05, exposure: 1 }
+/** Several nodes carry copies until one meets the recipient. */
+const journey: RouteCost = { latencyMs: 3_600_000, energyMah: 0, attempts: 2, exposure: 8 }
 
 /** The name of a path, or `auto` for the best one that is open. */
 export type PathRequest = MailPathName | 'auto'
@@ -223,4 +231,15 @@ function costOf(path: MailPath, agent: AgentId, bytes: number): RouteCost {
 function rankOf(name: MailPathName): number {
   const rank = automatic.indexOf(name)
   return rank === -1 ? automatic.length : rank
+}
+
+/**
+ * Returns the estimated cost of so many bytes on a path that tells no cost of its own. Each path is worse than the one before it in
+ * every respect, so their order is the same whatever is preferred.
+ */
+export function usualCostOf(name: MailPathName, bytes: number): RouteCost {
+  const latencyMs = 50 + bytes / bytesPerMs
+  const leg = { latencyMs, energyMah: wakeMah * (1 + latencyMs / 1000), attempts: 1, exposure: 0 }
+  if (name === 'direct') return leg
+  return name === 'relay' ? joinCosts(leg, relayStay, leg) : joinCosts(leg, journey, leg, leg)
 }

@@ -1,5 +1,5 @@
 // The mail of an agent in SQLite. Mails are stored in the form in which they travel, several in a
-// row with a checksum (outbox-rows.ts, inbox-rows.ts). The values by which they are searched have
+// row with a checksum (outbox-rows.ts, stored-inbox.ts). The values by which they are searched have
 // columns of their own.
 //
 // After a failed write or a damaged mail, the store accepts and returns nothing and says why, so
