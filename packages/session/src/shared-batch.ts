@@ -10,7 +10,7 @@ import type { Outgoing } from './core/outgoing.ts'
 import { LastingSession } from './lasting-session.ts'
 import { lingerMsMax, recordBytesMax } from './limits.ts'
 import { Frames } from './messages/frames.ts'
-import { gatheredMax } from './records/record-output.ts'
+import { gatheredMax } from './records/record-writer.ts'
 import type { Session } from './session.ts'
 
 export class SharedBatch {

@@ -6,7 +6,7 @@ import { systemClock } from '@myelin/base/system'
 import { SharedBatch } from '../src/bulk.ts'
 import { FrameBatch } from '../src/messages/frame-batch.ts'
 import { Outbox } from '../src/messages/outbox.ts'
-import { RecordOutput } from '../src/records/record-output.ts'
+import { RecordOutput } from '../src/records/record-writer.ts'
 import { connect, type Party, party, until } from './pair.ts'
 
 const stoppedClock = { ...systemClock, monotonicMs: () => 0 }

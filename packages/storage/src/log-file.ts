@@ -11,8 +11,7 @@ import {
 } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import { LogPlace } from './database-place.ts'
-import { logAheadBytesMax, logReusedBytesMin, logSmallBytesMax } from './limits.ts'
-import { SyncChoice } from './sync-choice.ts'
+import * as limits from './limits.ts'
 
 export class LogFile {
   readonly #place: LogPlace
@@ -71,11 +70,11 @@ export class LogFile {
     const { size } = fstatSync(this.#descriptor)
     const grownBytes = size - this.#bytes
     this.#bytes = size
-    return grownBytes > 0 && grownBytes <= logSmallBytesMax
+    return grownBytes > 0 && grownBytes <= limits.logSmallBytesMax
   }
 
   #mayReuse(): boolean {
-    return this.#checkpoint !== undefined && this.#isReusable && this.#bytes >= logReusedBytesMin
+    return this.#checkpoint !== undefined && this.#isReusable && this.#bytes >= limits.logReusedBytesMin
   }
 
   /**
@@ -99,7 +98,7 @@ export class LogFile {
     const size = this.#bytes
     this.#isReusable = true
     try {
-      const zeros = new Uint8Array(Math.min(size, logAheadBytesMax))
+      const zeros = new Uint8Array(Math.min(size, limits.logAheadBytesMax))
       this.#bytes += writeSync(this.#descriptor, zeros, 0, zeros.length, size)
       return true
     } catch {
@@ -118,4 +117,35 @@ export function syncInThread(descriptor: number): Promise<void> {
   return new Promise((resolve, reject) => {
     fdatasync(descriptor, (error) => (error === null ? resolve() : reject(error)))
   })
+}
+
+/** What has happened since the last sync. */
+interface Activity {
+  /** Changes to the database. */
+  readonly changes: number
+  /** Events of all sockets and threads of the process. */
+  readonly events: number
+}
+
+/**
+ * Decides whether a sync runs in the event loop or in another thread. Waking a thread and being
+ * woken by it takes as long as a fast disk needs for the sync. So the event loop waits for the disk
+ * itself, but only if the disk has proved fast and the agent has nothing else to do.
+ */
+export class SyncChoice {
+  #points = 0
+
+  isInLine({ changes, events }: Activity): boolean {
+    const isLone = changes <= limits.loneChangesMax && events <= limits.loneEventsMax
+    return isLone && this.#points >= limits.syncPointsMin
+  }
+
+  /** The time of a sync in a thread includes the wait for the event loop, so a busy one earns nothing. */
+  took(durationMs: number, wasInLine: boolean): void {
+    const points = this.#points
+    if (durationMs < limits.syncFastMs) this.#points = Math.min(points + 1, limits.syncPointsMax)
+    else if (durationMs > limits.syncStallMs)
+      this.#points = Math.min(points, wasInLine ? limits.syncPointsStalled : 0)
+    else if (points > 0) this.#points = Math.max(0, points - limits.syncPointsSlow)
+  }
 }

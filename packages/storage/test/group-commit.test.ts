@@ -10,7 +10,7 @@ import { eventually } from '@myelin/testkit'
 import { GroupCommit } from '../src/group-commit.ts'
 import * as limits from '../src/limits.ts'
 import type { LogFile } from '../src/log-file.ts'
-import { SyncChoice } from '../src/sync-choice.ts'
+import { SyncChoice } from '../src/log-file.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
 const countIn = (database: DatabaseSync) =>

@@ -1,13 +1,10 @@
 // Calls a handler, and tells the sender how it has ended. However that is, the message is released.
 
-import type { Clock, Logger } from '@myelin/base'
-import { isError, isPromise, MyelinError } from '@myelin/base'
+import { type Clock, isError, isPromise, type Logger, MyelinError } from '@myelin/base'
 import { exceptionFields } from '@myelin/base/exceptions'
-import type { Drain } from '@myelin/connections'
-import { FabricError, Refusal } from '@myelin/connections'
+import { type Drain, FabricError, Refusal } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { MessageTypes } from '@myelin/wire'
-import { isFeatureType } from '@myelin/wire'
+import { isFeatureType, type MessageTypes } from '@myelin/wire'
 import {
   answerFailure,
   answerNotStarted,
@@ -19,7 +16,6 @@ import {
 } from './deliverable.ts'
 import { type HandlerSignals, Input } from './handler-input.ts'
 import type { Handler } from './message.ts'
-import type { RunningHandlers } from './running-handlers.ts'
 import { isStreamOfValues, sendValues } from './streamed-answer.ts'
 
 /** The result of a handler whose answer has been streamed. */
@@ -215,4 +211,61 @@ function isDiskFull(error: unknown, causes = causesMax): boolean {
   const { code, errcode } = error as { readonly code?: unknown; readonly errcode?: unknown }
   if (code === 'ENOSPC' || code === 'EDQUOT' || errcode === sqliteFull) return true
   return causes > 0 && isDiskFull(error.cause, causes - 1)
+}
+
+/** Limits for messages whose handlers have not finished, and for their payload bytes. */
+export interface HeldMax {
+  readonly messages: number
+  readonly bytes: number
+}
+
+/** Counts the handlers that have not finished: in all for the drain, and by sender for its limits. */
+export class RunningHandlers {
+  readonly #heldMax: HeldMax
+  readonly #heldOf = new Map<AgentId, { messages: number; bytes: number }>()
+  #running = 0
+  #idle: (() => void) | undefined
+
+  constructor(heldMax: HeldMax) {
+    this.#heldMax = heldMax
+  }
+
+  /** Resolves when no handler is running. */
+  idle(): Promise<void> {
+    if (this.#running === 0) return Promise.resolve()
+    return new Promise((resolve) => {
+      this.#idle = resolve
+    })
+  }
+
+  isBusyWith(agent: AgentId, share = 1): boolean {
+    // This avoids a lookup for handlers that finish at once.
+    const held = this.#heldOf.size === 0 ? undefined : this.#heldOf.get(agent)
+    if (held === undefined) return false
+    const { messages, bytes } = this.#heldMax
+    return held.messages >= messages * share || held.bytes >= bytes * share
+  }
+
+  /** A handler that does not finish at once is counted for its sender. */
+  hold(agent: AgentId, messages: number, bytes: number): void {
+    let held = this.#heldOf.get(agent)
+    if (held === undefined) {
+      held = { messages: 0, bytes: 0 }
+      this.#heldOf.set(agent, held)
+    }
+    held.messages += messages
+    held.bytes += bytes
+    if (held.messages === 0) this.#heldOf.delete(agent)
+  }
+
+  begin(): void {
+    this.#running += 1
+  }
+
+  end(): void {
+    this.#running -= 1
+    if (this.#running > 0) return
+    this.#idle?.()
+    this.#idle = undefined
+  }
 }

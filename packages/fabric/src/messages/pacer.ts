@@ -8,7 +8,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import { pacedRequestMsMax, pacedSessionsMax } from '../limits.ts'
-import type { HeldMax } from './running-handlers.ts'
+import type { HeldMax } from './handler-runs.ts'
 
 export interface PacerParts {
   readonly clock: Clock
