@@ -4,6 +4,9 @@ import { posix } from 'node:path'
 
 const list = 'runtime/agent/src/features.ts'
 const attachedList = 'runtime/node/src/attached-features.ts'
+/** The daemon serves the method `nat`, and `explain` and `doctor` print it, so they import its types. */
+const showsNat = /^(?:runtime\/daemon|apps\/cli)\//
+const natTypes = /^import type .* from '@myelin\/nat'$/gm
 const imports = /(?:\bfrom |\bimport\(\s*|^import )'([^']+)'/gm
 
 /**
@@ -23,7 +26,8 @@ export function* featureFaults(
       path === list ||
       path === attachedList ||
       (posix.basename(path) === 'index.ts' && !/^import /m.test(source))
-    for (const [, named = ''] of source.replace(/^ *(?:\*|\/\/).*$/gm, '').matchAll(imports)) {
+    const code = showsNat.test(path) ? source.replace(natTypes, '') : source
+    for (const [, named = ''] of code.replace(/^ *(?:\*|\/\/).*$/gm, '').matchAll(imports)) {
       if (named.startsWith('.') && !posix.join(posix.dirname(path), named).startsWith(own))
         yield `${path} imports ${named} from the inside of another package`
       const [, name, entry = ''] = /^@myelin\/([^/]+)(.*)/.exec(named) ?? []

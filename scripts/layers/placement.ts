@@ -11,7 +11,7 @@ export interface LibraryPackage {
 /** A package depends only on its own folder and on those before it. */
 const folderOrder = ['packages', 'integrations', 'features', 'runtime', 'apps', 'lab']
 /** Optional parts that declare no feature: the agent loads them at their first use, or they plug into none. */
-const featureLibraries = ['datagrams', 'mesh', 'nat', 'privacy', 'tables']
+const featureLibraries = ['datagrams', 'mesh', 'privacy', 'tables']
 
 export function* placementFaults(packages: readonly LibraryPackage[]): Generator<string> {
   const folders = new Map(packages.map(({ name, folder }) => [name, folder]))

@@ -38,6 +38,8 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   ],
   'runtime/lint': ['\\blint'],
   'features/mix': [word('mix(?:es|net)?')],
+  // It runs in every agent with a mesh or libp2p.
+  'features/nat': [word('nat'), 'hole', 'punch', 'mesh', 'libp2p'],
   'features/onion': ['onion'],
   'features/privacy': [],
   'features/scores': [word('scores'), command('model', 'commit(?:ment)?', 'challenge', 'allow')],

@@ -3,7 +3,7 @@
 // other answers with its own, and both probe. The session then moves without losing a message.
 
 import { hasReason, type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
-import type { PeerEvent } from '@myelin/connections'
+import type { PeerInfo } from '@myelin/connections'
 import { type Family, ipEndpointOf, isIndirect, isProbed, Refusal } from '@myelin/connections'
 import { hkdfExtract, wipe } from '@myelin/crypto'
 import type { Fabric, Received } from '@myelin/fabric'
@@ -102,7 +102,10 @@ export class HolePunching implements AgentNat, Disposable {
     agent.types.register(offerType)
     this.#open.use(agent.handle(observeType.name, observe))
     this.#open.use(agent.handle(offerType.name, (offer: Received<Offer>) => this.#answer(offer)))
-    this.#open.use(agent.watchPeers((event) => this.#watch(event)))
+    this.#open.use(
+      agent.watchPeers((event) => event.kind === 'connected' && this.#watch(event.peer)),
+    )
+    for (const peer of agent.peers()) this.#watch(peer)
   }
 
   report(): Promise<NatReport> {
@@ -119,9 +122,7 @@ export class HolePunching implements AgentNat, Disposable {
     for (const { retry } of this.#peers.values()) retry?.cancel()
   }
 
-  #watch(event: PeerEvent): void {
-    if (event.kind !== 'connected') return
-    const { peer } = event
+  #watch(peer: PeerInfo): void {
     const isWanted = isIndirect(peer) && peer.direction === 'out'
     if (isWanted && this.#stateOf(peer.agent).retry === undefined) this.#due.add(peer.agent)
     if (this.#due.size > 0) void this.#work()

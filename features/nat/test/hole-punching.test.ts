@@ -85,6 +85,14 @@ for (const [kind, type, isSequential] of [
     assert.deepEqual([report.type, report.host, report.isSequential], [type, east.id, isSequential])
   })
 
+test('a tunnel that was opened before the feature gets a hole too', async () => {
+  const { simulation, east, west } = scene('restricted', 'restricted')
+  east.nat[Symbol.dispose]()
+  east.connect(west, 'tunnel')
+  east.nat = east.startPunching('restricted')
+  assert.ok(await simulation.until(() => west.streams.length > 0, 20_000), 'no hole has opened')
+})
+
 test('a report is kept for a minute, unless the type is unknown', async () => {
   const world = new HoleWorld(1)
   const agent = new PunchingAgent(world, '198.51.100.1', 'port-restricted')

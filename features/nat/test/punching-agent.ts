@@ -16,7 +16,7 @@ type Handler = (received: { readonly from: AgentId; readonly payload: unknown })
 export class PunchingAgent {
   readonly id: AgentId
   readonly machine: Machine
-  readonly nat: HolePunching
+  nat: HolePunching
   /** The streams through holes, dialled or accepted. */
   readonly streams: ByteStream[] = []
   /** When each request was sent, by its type. */
@@ -31,9 +31,14 @@ export class PunchingAgent {
     this.id = host as AgentId
     this.machine = world.machine(host)
     if (kind !== undefined) this.machine.nat = new SimulatedNat(kind)
-    const { clock, random } = this.machine.system
     void this.#transport.listen(holesAddress, (stream) => this.streams.push(stream))
-    this.nat = new HolePunching({
+    this.nat = this.startPunching(kind)
+  }
+
+  startPunching(kind?: NatKind): HolePunching {
+    const { clock, random } = this.machine.system
+    const host = this.id
+    return new HolePunching({
       agent: this.#asFabric(),
       transport: this.#transport,
       ports: this.machine.ports,
@@ -77,7 +82,7 @@ export class PunchingAgent {
       handle: (type: string, handler: Handler) => this.#handlers.set(type, handler) && registered,
       watchPeers: (watcher: (event: PeerEvent) => void) => {
         this.#watcher = watcher
-        return registered
+        return { [Symbol.dispose]: () => (this.#watcher = () => {}) }
       },
       move: async (_peer: AgentId, [address = '']: readonly string[]) => {
         this.streams.push(await this.#transport.dial(address))

@@ -12,7 +12,6 @@ import { auditSettings, certificatesSettings, keysSettings } from './settings/id
 import { libp2pSettings } from './settings/libp2p-settings.ts'
 import { mailboxSettings, relaySettings } from './settings/mail-settings.ts'
 import { meshSettings } from './settings/mesh-settings.ts'
-import { natSettings } from './settings/nat-settings.ts'
 import {
   logSettings,
   metricsSettings,
@@ -88,7 +87,6 @@ export const ownSettings = {
   quic: quicSettings,
   udp: udpSettings,
   mesh: meshSettings,
-  nat: natSettings,
   libp2p: libp2pSettings,
   compression: compressionSettings,
   request: requestSettings,

@@ -8,7 +8,7 @@ import type { AgentCalls, Command, CommandHost, MethodTypes, OptionSpec } from '
 import type { Standing } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { RelayOffer } from '@myelin/overlay'
-import type { StreamTransport } from '@myelin/transport'
+import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import type { MessageType } from '@myelin/wire'
 import type { CallBasics, DoorCaller, FeatureControl } from './control/methods.ts'
 import type { DashboardPart, DashboardViewPart } from './dashboard.ts'
@@ -67,6 +67,8 @@ export interface Attachment {
   readonly adapter?: object
   /** Asked after the transports of the agent itself. An agent with `isolation` gets none. */
   readonly transports?: readonly StreamTransport[]
+  /** Binds the agent's UDP sockets in place of `core.datagramTransport`, to share them. @internal */
+  readonly datagramTransport?: DatagramTransport
   /** Asked while the feature is not open, for what runs in a process of its own. */
   health?(): Promise<readonly HealthLine[]>
   /** Deletes what the attachment has stored of a removed peer, whether the feature is open or not. @internal */

@@ -17,7 +17,6 @@ import {
   Introductions,
   openAgentLibp2p,
   openBelongings,
-  prepareHoles,
   schemesOf,
   settingEffectsOf,
   startAgent,
@@ -125,14 +124,12 @@ async function compose(
   })
   const { isolation } = options
   const datagrams = options.datagramTransport ?? agentDatagrams(settings.configuration, logger)
-  const holes = await prepareHoles(creation, datagrams)
   const own =
     isolation === undefined ? agentTransports({ ...creation, ...belongings, admits }) : undefined
   const openTransports = () => [
     ...(options.transports ?? []),
     ...(own?.transports ?? []),
     ...transportsOf(libp2p),
-    ...(holes === undefined ? [] : [holes.transport]),
     new Tunnels({
       clock,
       logger,
@@ -150,7 +147,12 @@ async function compose(
   const ways = isolation === undefined ? openTransports() : []
   const parts: FabricParts = {
     ...fabricParts(creation, belongings, environment),
-    datagramTransport: holes?.ports.shared ?? datagrams,
+    datagramTransport: {
+      kind: 'datagram',
+      name: datagrams.name,
+      handles: (address) => datagrams.handles(address),
+      bind: (address) => (agent.features.datagramTransport ?? datagrams).bind(address),
+    },
     takeIntroductions: (id, payload) => introductions.take(id, payload),
     transport: transports(ways),
   }
@@ -165,6 +167,7 @@ async function compose(
     settingEffects,
     environment,
     underlay: own?.underlay,
+    datagramTransport: datagrams,
     features: featureList(options.features),
     isolation,
     create: createAgent,
@@ -195,7 +198,7 @@ async function compose(
     else if (isolated !== undefined) ways.push(isolated.transport)
     await remember(logger)
     if (isStart) await settingEffects?.warn()
-    await startAgent({ creation, belongings, introductions, named, holes })
+    await startAgent({ creation, belongings, introductions, named })
     await hosting?.open(named)
     // A tick runs after all promise callbacks, so the lines behind the caller's `await` come first.
     process.nextTick(release)

@@ -35,17 +35,4 @@ export const uses: readonly Use[] = [
       },
     },
   },
-  {
-    title: 'NAT traversal',
-    duties: {
-      ...noState,
-      health: {
-        says: '`doctor` and `explain` say how a peer is reached.',
-        shownBy: {
-          path: 'apps/cli/test/nat.e2e.test.ts',
-          title: 'two agents behind routers get a direct session, and explain and doctor say how',
-        },
-      },
-    },
-  },
 ]

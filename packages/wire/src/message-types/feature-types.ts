@@ -11,8 +11,6 @@ export const ownTypes: ReadonlySet<string> = new Set([
   'mesh-gossip',
   'mesh-links',
   'mesh-members',
-  'mesh-observe',
-  'mesh-punch',
   'mesh-record',
   'mesh-revocations',
   'mesh-routing',

@@ -110,6 +110,11 @@ export class FeatureRunner implements AgentFeatures {
     return this.#slots.flatMap(({ attached }) => attached.transports ?? [])
   }
 
+  get datagramTransport(): Attachment['datagramTransport'] {
+    return this.#slots.find(({ attached }) => attached.datagramTransport)?.attached
+      .datagramTransport
+  }
+
   get isolated(): Attachment['isolated'] {
     return this.#slots.find(({ attached }) => attached.isolated !== undefined)?.attached.isolated
   }

@@ -321,7 +321,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       services: (options = {}) => listServices(this, this.#state.clock, options),
       relay: undefined,
       libp2p: undefined,
-      nat: undefined,
       get nnp() {
         return agent.#nnpEndpoint()
       },

@@ -15,6 +15,7 @@ import type { AgentId, MailKeys } from '@myelin/identity'
 import type { MailStore } from '@myelin/mail'
 import type { AgentMesh } from '@myelin/mesh'
 import type { SessionEnvironment } from '@myelin/session'
+import type { DatagramTransport } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
@@ -54,6 +55,7 @@ export interface AgentState {
   readonly meshTrust: MeshTrust | undefined
   /** Undefined for an agent in a dark domain. */
   readonly underlay: Underlay | undefined
+  readonly datagramTransport: DatagramTransport
   readonly features: readonly AnyFeature[]
   readonly isolation: Isolation | undefined
   create(options: CreateAgentOptions): Promise<NodeAgent>
@@ -92,6 +94,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     audit: state.audit,
     environment: state.environment,
     underlay: state.underlay,
+    datagramTransport: state.datagramTransport,
     get meshKey() {
       return state.meshTrust?.key
     },

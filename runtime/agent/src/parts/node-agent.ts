@@ -26,7 +26,6 @@ import type { AuditLog } from '@myelin/guard/audit'
 import type { AgentId, JoinTokenBook, PeerRecord, TrustStore } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
 import type { AgentMesh, AnycastOptions } from '@myelin/mesh'
-import type { AgentNat } from '@myelin/nat'
 import type { Configuration, PartialConfiguration } from '../configuration/config-settings.ts'
 import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'
@@ -100,8 +99,6 @@ export interface OwnNetwork {
   readonly relay: AgentRelay | undefined
   /** The libp2p node (docs/guides/libp2p.md). */
   readonly libp2p: P2PNode | undefined
-  /** The type of the NAT in front of this agent, and the holes through it (docs/guides/nat-traversal.md). */
-  readonly nat: AgentNat | undefined
   /** Peers that speak only the neural network protocol (docs/reference/neural-network-protocol.md). Throws `NODE_CERTIFICATE` without a certificate for it. */
   readonly nnp: NnpEndpoint
 }

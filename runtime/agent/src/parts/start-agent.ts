@@ -7,7 +7,6 @@ import { waysOf } from '../discovery/methods.ts'
 import { listenOverLibp2p } from '../libp2p/agent-libp2p.ts'
 import { mailFileOf } from '../mailbox/agent-mail-store.ts'
 import { openAgentRelay } from '../relay/agent-relay.ts'
-import { type Holes, openAgentNat } from './agent-nat.ts'
 import { learnAddress, rememberPeers } from './agent-peers.ts'
 import type { Belongings, Creation } from './belongings.ts'
 import { listenAddresses } from './camouflage.ts'
@@ -24,12 +23,10 @@ export interface StartParts {
   readonly introductions: Introductions
   /** The same agent, as its user sees it. */
   readonly named: NodeAgent
-  /** Undefined if the agent punches no holes. */
-  readonly holes: Holes | undefined
 }
 
 export async function startAgent(parts: StartParts): Promise<void> {
-  const { creation, belongings, introductions, named, holes } = parts
+  const { creation, belongings, introductions, named } = parts
   const { configuration, options, clock, random, logger } = creation
   const { home, memory, mailKeys, mailStore, publicRecord } = belongings
   const agent = creation.agent()
@@ -48,7 +45,6 @@ export async function startAgent(parts: StartParts): Promise<void> {
   )
   tellServices(agent)
   options.prepare?.(named)
-  if (holes !== undefined) agent.network.nat = agent.use(await openAgentNat(creation, holes))
   if (configuration.quic.fallBackToTcp)
     agent.use(new TcpFallback({ agent: agent.fabric, clock, logger, isTcpFaster: usesBbr }))
   const addresses = listenAddresses(configuration)

@@ -3,7 +3,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { endianness, networkInterfaces } from 'node:os'
-import type { Router } from '@myelin/nat'
+import type { Router } from '../port-control.ts'
 
 export async function defaultRouter(): Promise<Router | undefined> {
   const table = await readFile('/proc/net/route', 'latin1').catch(() => '')
