@@ -25,6 +25,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
   'features/credentials': ['credentials?\\b', '\\.visit\\b'],
   'features/dark': ['dark'],
   'features/dashboard': ['dashboard'],
+  'features/datagrams': ['datagram', 'udp', 'multicast'],
   'features/dtn': ['dtn', 'bitchat', word('bundles'), command('bundle')],
   'features/groups': [word('groups'), '\\.group\\b', command('(?:door/)?group')],
   'features/htx': ['htx', command('fingerprint')],

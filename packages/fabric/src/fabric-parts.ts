@@ -29,7 +29,6 @@ import type { DatagramTransport, StreamTransport } from '@myelin/transport'
 import { type MessageTypes, messageCreditBytes } from '@myelin/wire'
 import { agentMailbox, type MailParts, takeMail } from './agent-mail.ts'
 import { LazyDatagrams } from './datagrams/lazy-datagrams.ts'
-import type { OpenDatagrams } from './datagrams/ports.ts'
 import { DeliveryReceiver } from './delivery/delivery-receiver.ts'
 import { DeliverySender, type OutboxOptions } from './delivery/delivery-sender.ts'
 import { intake, type TakeIntroductions, type TakeToken } from './intake.ts'
@@ -71,8 +70,7 @@ export interface FabricParts {
   readonly circuits?: CircuitOptions
   readonly delivery?: OutboxOptions
   readonly mail: MailParts
-  /** Without these two, the agent has no datagrams. */
-  readonly openDatagrams?: OpenDatagrams
+  /** Without it and `useDatagrams`, the agent has no datagrams. */
   readonly datagramTransport?: DatagramTransport
   /** Size of the largest datagram to send and to accept, in bytes. */
   readonly datagramBytesMax?: number
@@ -152,7 +150,6 @@ export function assemble(parts: FabricParts, closing: AbortSignal): FabricWorks 
       suite: suiteCiphers[environment.abilities.suites[0] ?? 'chacha20-poly1305'][0],
     },
     id,
-    parts.openDatagrams,
   )
   const epoch = random.fill(new Uint8Array(epochBytes))
   const publisher = new Publisher({ clock, epoch, closing, connections: () => connections })

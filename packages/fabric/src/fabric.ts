@@ -29,6 +29,7 @@ import type {
   DatagramChannel,
   GroupOptions,
   MulticastGroup,
+  OpenDatagrams,
   OwnedGroup,
 } from './datagrams/ports.ts'
 import { assemble, type FabricParts, type FabricWorks, shutDown } from './fabric-parts.ts'
@@ -217,6 +218,11 @@ export class Fabric extends FabricPeers implements Agent {
   /** Does the same for a stream. */
   receiveStream(stream: SessionStream, from: AgentId, gate: Gate): void {
     this.#parts.dispatcher.dispatchStream(stream, from, gate)
+  }
+
+  /** Gives the fabric the code of datagrams, before it listens. */
+  useDatagrams(open: OpenDatagrams): void {
+    this.#parts.datagrams.open = open
   }
 
   get datagramAddresses(): readonly string[] {

@@ -243,7 +243,6 @@ function fabricParts(
     isCamouflaged: configuration.htx.isRequired,
     sessionsMax,
     handshakesPendingMax,
-    openDatagrams: async (...parts) => new (await import('@myelin/datagrams')).Datagrams(...parts),
     datagramBytesMax: configuration.udp.datagramBytesMax,
     pool: {
       ...pool,

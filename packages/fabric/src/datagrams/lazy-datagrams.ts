@@ -15,19 +15,18 @@ import type {
 } from './ports.ts'
 
 export class LazyDatagrams {
+  /** Without it, as in a browser, the agent has no datagrams. */
+  open: OpenDatagrams | undefined
   readonly #handlers = new Map<string, (channel: DatagramChannel) => void>()
   readonly #parts: DatagramsParts
   readonly #self: AgentId
-  readonly #open: OpenDatagrams | undefined
   #loading: Promise<DatagramEndpoint> | undefined
   #endpoint: DatagramEndpoint | undefined
   #isClosed = false
 
-  /** Without `open`, as in a browser, the agent has no datagrams. */
-  constructor(parts: Omit<DatagramsParts, 'handlers'>, self: AgentId, open?: OpenDatagrams) {
+  constructor(parts: Omit<DatagramsParts, 'handlers'>, self: AgentId) {
     this.#parts = { ...parts, handlers: this.#handlers }
     this.#self = self
-    this.#open = open
   }
 
   /** Undefined until something has needed it. */
@@ -40,8 +39,8 @@ export class LazyDatagrams {
   }
 
   async load(): Promise<DatagramEndpoint> {
-    if (this.#open === undefined) throw noDatagrams()
-    this.#loading ??= this.#open(this.#parts, this.#self).then(async (endpoint) => {
+    if (this.open === undefined) throw noDatagrams()
+    this.#loading ??= this.open(this.#parts, this.#self).then(async (endpoint) => {
       if (this.#isClosed) await endpoint.close()
       this.#endpoint = endpoint
       return endpoint
@@ -50,7 +49,7 @@ export class LazyDatagrams {
   }
 
   handle(type: string, handler: (channel: DatagramChannel) => void): Disposable {
-    if (this.#open === undefined) throw noDatagrams()
+    if (this.open === undefined) throw noDatagrams()
     requireType(this.#parts.types, type)
     if (this.#handlers.has(type)) {
       const message = `channels for "${type}" have a handler already; dispose that handler first`
@@ -69,7 +68,7 @@ export class LazyDatagrams {
     this.load().then(
       (endpoint) => endpoint.message(message, link),
       (error: unknown) => {
-        const detail = this.#open ? 'they are not available' : 'this agent is in a browser'
+        const detail = this.open ? 'they are not available' : 'this agent is in a browser'
         this.#parts.logger.log('debug', 'datagram-control-failed', { reason: describeError(error) })
         if (message.kind === 'request')
           message.fail(failureNumbers.FABRIC_NO_HANDLER, `no datagrams: ${detail}`)

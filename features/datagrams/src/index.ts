@@ -1,3 +1,0 @@
-/** Encrypted datagrams over UDP, to one peer or to a multicast group. */
-
-export { Datagrams } from './datagrams.ts'
