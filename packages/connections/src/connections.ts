@@ -324,7 +324,7 @@ export class Connections {
     }
     const { stats } = session
     const nowMs = this.#parts.environment.clock.monotonicMs()
-    const [durationMs, silentMs] = [nowMs - link.openedMs, nowMs - session.heardMs]
+    const [durationMs, silentMs] = [nowMs - link.openedMs, nowMs - session.receivedMs]
     const { code, message: reason } = error
     this.events.tell({
       kind: 'disconnected',

@@ -166,9 +166,9 @@ export class LastingSession implements SessionOwner, Phase, Beating {
     return this.#core?.liveness.isHeldBack ?? false
   }
 
-  get heardMs(): number {
+  get receivedMs(): number {
     const numbers = this.#numbers
-    return (numbers === undefined ? this.#awake().liveness : unpackNumbers(numbers)).lastHeardMs
+    return (numbers === undefined ? this.#awake().liveness : unpackNumbers(numbers)).lastReceivedMs
   }
 
   get unansweredMs(): number {

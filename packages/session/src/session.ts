@@ -58,7 +58,7 @@ export interface Session extends AsyncDisposable {
   /** True for some seconds after either side has called `holdBack`. */
   readonly isHeldBack: boolean
   /** When the last record of the peer arrived, on the monotonic clock. */
-  readonly heardMs: number
+  readonly receivedMs: number
   /** For how long a ping has waited while nothing arrived, in ms; 0 if none waits. */
   readonly unansweredMs: number
   /** Tells the peer that its messages wait on purpose, so that it does not take the session for stuck. */

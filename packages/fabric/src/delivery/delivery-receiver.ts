@@ -57,7 +57,7 @@ interface Memory {
   readonly untold: Set<number>
   isTellingDue: boolean
   running: number
-  heardMs: number
+  receivedMs: number
   /** The session in which the sender was heard last. */
   link: Link | undefined
 }
@@ -109,7 +109,7 @@ export class DeliveryReceiver {
   ): Refusal | undefined {
     const memory = this.#memoryOf(from, frame)
     if (typeof memory === 'string') return memory
-    memory.heardMs = this.#parts.clock.monotonicMs()
+    memory.receivedMs = this.#parts.clock.monotonicMs()
     memory.link = link
     const { kind, sequence } = frame
     if (kind !== 'sync' && sequence > memory.expected) return 'gap'
@@ -168,7 +168,7 @@ export class DeliveryReceiver {
       untold: new Set(),
       isTellingDue: false,
       running: 0,
-      heardMs: 0,
+      receivedMs: 0,
       link: undefined,
     }
     memories.set(incarnation, memory)
@@ -179,8 +179,8 @@ export class DeliveryReceiver {
   #forgetOld(): void {
     const beforeMs = this.#parts.clock.monotonicMs() - limits.deliveryMemoryMs
     for (const [agent, memories] of this.#senders) {
-      for (const [incarnation, { running, heardMs }] of memories)
-        if (running === 0 && heardMs < beforeMs) memories.delete(incarnation)
+      for (const [incarnation, { running, receivedMs }] of memories)
+        if (running === 0 && receivedMs < beforeMs) memories.delete(incarnation)
       if (memories.size === 0) this.#senders.delete(agent)
     }
   }
@@ -318,7 +318,10 @@ function raiseFloor(memory: Memory, floor: number): void {
 function forgetOldest(memories: Map<string, Memory>): boolean {
   let oldest: Memory | undefined
   for (const memory of memories.values())
-    if (memory.running === 0 && memory.heardMs < (oldest?.heardMs ?? Number.POSITIVE_INFINITY))
+    if (
+      memory.running === 0 &&
+      memory.receivedMs < (oldest?.receivedMs ?? Number.POSITIVE_INFINITY)
+    )
       oldest = memory
   return oldest !== undefined && memories.delete(oldest.incarnation)
 }

@@ -39,8 +39,11 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
   })
   const { session } = link
   const timeoutMs = Math.max(peerSilenceMs, 4 * (link.health?.roundTripMs ?? 0))
-  let heardMs = clock.monotonicMs()
-  const deadline = new ProgressDeadline(Math.max(subscriberPatienceMs, session.outageMs), heardMs)
+  let receivedMs = clock.monotonicMs()
+  const deadline = new ProgressDeadline(
+    Math.max(subscriberPatienceMs, session.outageMs),
+    receivedMs,
+  )
   while (!isDrained && !link.isStuck) {
     const { deliveredBytes, stats } = session
     if (session.isOpen) session.ping().catch(() => {})
@@ -48,9 +51,9 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
       signal?.throwIfAborted(),
     )
     const nowMs = clock.monotonicMs()
-    if (session.stats.bytesReceived > stats.bytesReceived) heardMs = nowMs
+    if (session.stats.bytesReceived > stats.bytesReceived) receivedMs = nowMs
     deadline.advance(session.deliveredBytes - deliveredBytes, nowMs)
-    const isSilent = nowMs - heardMs > session.outageMs
+    const isSilent = nowMs - receivedMs > session.outageMs
     if (!isDrained && (isSilent || nowMs >= deadline.dueMs)) passOver(link, drained)
   }
   if (!isDrained) session.copyQueued()

@@ -351,9 +351,9 @@ class InboxLanes {
       refusals.set(Number(key.slice(key.lastIndexOf('/') + 1)), reason as ReceiptReason)
     const [nextKey, newestKey] = [`lane/${name}`, `newest/${name}`]
     const next = Number(this.#store.notes(nextKey).get(nextKey) ?? 1)
-    const heardMs = next === 1 && held.size === 0 ? 0 : this.#clock.wallMs()
+    const receivedMs = next === 1 && held.size === 0 ? 0 : this.#clock.wallMs()
     // Earlier versions did not store this time: everything that has arrived was created before now.
-    const newestMs = Number(this.#store.notes(newestKey).get(newestKey) ?? heardMs)
+    const newestMs = Number(this.#store.notes(newestKey).get(newestKey) ?? receivedMs)
     return { from, name, nextKey, newestKey, next, held, refusals, newestMs, sinceMs }
   }
 

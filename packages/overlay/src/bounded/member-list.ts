@@ -17,7 +17,7 @@ export interface Listed {
   sinceMs: number
   roundTripMs: number | undefined
   /** On the monotonic clock. */
-  heardMs: number
+  receivedMs: number
   isServer: boolean
 }
 
@@ -52,19 +52,26 @@ export class MemberList {
 
   heard(presence: Presence, isServer: boolean): void {
     const { agent } = presence
-    const [sinceMs, heardMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()]
+    const [sinceMs, receivedMs] = [this.#clock.wallMs(), this.#clock.monotonicMs()]
     const known = this.#listed.get(agent)
     this.#failures.delete(agent)
     if (known?.state !== 'alive') {
       if (known === undefined && this.#listed.size >= membersMax) return
       const state = 'alive'
-      const listed: Listed = { presence, state, sinceMs, roundTripMs: undefined, heardMs, isServer }
+      const listed: Listed = {
+        presence,
+        state,
+        sinceMs,
+        roundTripMs: undefined,
+        receivedMs,
+        isServer,
+      }
       this.#listed.set(agent, listed)
       this.#tell({ kind: 'joined', member: memberOf(listed) })
       return
     }
     const isChanged = known.presence !== presence && !saysTheSame(known.presence, presence)
-    Object.assign(known, { presence, heardMs, isServer })
+    Object.assign(known, { presence, receivedMs, isServer })
     if (isChanged) this.#tell({ kind: 'updated', member: memberOf(known) })
   }
 
@@ -75,7 +82,7 @@ export class MemberList {
     this.#failures.take(agent, () => ({ incarnation, atMs }))
     const listed = this.#listed.get(agent)
     if (state === undefined || listed?.state !== 'alive') return
-    Object.assign(listed, { state, sinceMs: this.#clock.wallMs(), heardMs: atMs })
+    Object.assign(listed, { state, sinceMs: this.#clock.wallMs(), receivedMs: atMs })
     this.#tell({ kind: state, member: memberOf(listed) })
   }
 
@@ -100,7 +107,7 @@ export class MemberList {
 
   expire(isInUse: (agent: AgentId) => boolean): void {
     const oldestMs = this.#clock.monotonicMs() - listedMs
-    for (const [agent, { heardMs }] of this.#listed)
-      if (heardMs < oldestMs && !isInUse(agent)) this.#listed.delete(agent)
+    for (const [agent, { receivedMs }] of this.#listed)
+      if (receivedMs < oldestMs && !isInUse(agent)) this.#listed.delete(agent)
   }
 }

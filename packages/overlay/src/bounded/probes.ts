@@ -113,7 +113,8 @@ export class Probes {
 
   #probeAll(): void {
     const { clock, probeMs, list, neighbours, topicPeers } = this.#parts
-    const silentMs = (agent: AgentId) => clock.monotonicMs() - (list.get(agent)?.heardMs ?? -1e15)
+    const silentMs = (agent: AgentId) =>
+      clock.monotonicMs() - (list.get(agent)?.receivedMs ?? -1e15)
     const intervalMs = probeInterval * probeMs
     // The others probe this agent, unless they have gone.
     const isDue = (agent: AgentId) =>

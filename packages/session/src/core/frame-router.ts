@@ -100,7 +100,7 @@ export class FrameRouter implements FrameSink {
     }
     if ((flags & messageFlags.more) !== 0) {
       if (kindOf(flags) === 'request')
-        this.#parts.served.beginPartial(id, this.#liveness.lastHeardMs)
+        this.#parts.served.beginPartial(id, this.#liveness.lastReceivedMs)
       else if (kindOf(flags) === 'response') this.#parts.requests.expectAnswer(id)
       lifecycle.check(receiver.firstPart(flags, typeId, id, timestamp, payload))
       return
@@ -229,7 +229,7 @@ export class FrameRouter implements FrameSink {
     else if (note === requestNotes.credit && value === largeRecordsNote)
       acceptLargeRecords(this.#parts.connection, this.#parts.owner.agreement.suite)
     else if (note === requestNotes.credit && value >= traceNoteMin) this.#noteTrace(id, value)
-    else served.note(note, id, value, this.#liveness.lastHeardMs)
+    else served.note(note, id, value, this.#liveness.lastReceivedMs)
   }
 
   #inviteLargeRecords(messageBytes: number): void {
@@ -301,7 +301,7 @@ export class FrameRouter implements FrameSink {
 
   #servedOf(id: number, isWhole: boolean): ServedRequest | undefined {
     const { served } = this.#parts
-    return isWhole ? served.begin(id, this.#liveness.lastHeardMs) : served.complete(id)
+    return isWhole ? served.begin(id, this.#liveness.lastReceivedMs) : served.complete(id)
   }
 
   /** Separate parameters are used all the way, so the message is the only object that is created. */

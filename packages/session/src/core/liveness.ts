@@ -36,7 +36,7 @@ export interface LivenessParts {
 }
 
 export class Liveness {
-  lastHeardMs: number
+  lastReceivedMs: number
   /** Whether no record has arrived since the last ping. */
   awaitsPong = false
   /** When this side's settings left, or an initiator's finish. */
@@ -53,9 +53,9 @@ export class Liveness {
     const { clock } = parts.environment
     this.#parts = parts
     this.#pings = new Pings(clock)
-    this.lastHeardMs = clock.monotonicMs()
-    this.settingsMs = this.lastHeardMs
-    this.#beatMs = this.lastHeardMs
+    this.lastReceivedMs = clock.monotonicMs()
+    this.settingsMs = this.lastReceivedMs
+    this.#beatMs = this.lastReceivedMs
   }
 
   /** Whether no ping is in flight or planned. */
@@ -65,7 +65,7 @@ export class Liveness {
 
   heard(): void {
     this.awaitsPong = false
-    this.lastHeardMs = this.#parts.environment.clock.monotonicMs()
+    this.lastReceivedMs = this.#parts.environment.clock.monotonicMs()
   }
 
   get unansweredMs(): number {
@@ -95,18 +95,18 @@ export class Liveness {
   beat(): void {
     const { clock, heartbeatIntervalMs, heartbeatMissesMax } = this.#parts.environment
     const nowMs = clock.monotonicMs()
-    const silentMs = nowMs - this.lastHeardMs
+    const silentMs = nowMs - this.lastReceivedMs
     // A process that was blocked runs its timers before it reads what has arrived meanwhile.
     // That excuses one beat, since the timers of a page in the background are always late.
     const wasBlocked =
       nowMs - this.#beatMs > 1.5 * heartbeatIntervalMs &&
-      this.#beatMs - this.lastHeardMs < heartbeatIntervalMs * heartbeatMissesMax
+      this.#beatMs - this.lastReceivedMs < heartbeatIntervalMs * heartbeatMissesMax
     this.#beatMs = nowMs
     if (
       silentMs >= heartbeatIntervalMs * heartbeatMissesMax &&
       !wasBlocked &&
       // A handler that blocks its process answers no ping, and its caller has said how long it may take.
-      !this.#parts.requests.awaitsSince(this.lastHeardMs + 1.5 * heartbeatIntervalMs)
+      !this.#parts.requests.awaitsSince(this.lastReceivedMs + 1.5 * heartbeatIntervalMs)
     ) {
       this.#parts.lifecycle.fail(
         'SESSION_PEER_DEAD',

@@ -19,7 +19,7 @@ export interface RestingNumbers
     StreamCounts {
   readonly epochMs: number
   readonly nextId: number
-  readonly lastHeardMs: number
+  readonly lastReceivedMs: number
   readonly peerMessageBytesMax: number
   readonly rekeysReceived: number
   readonly windowBytes: number
@@ -32,7 +32,7 @@ export interface RestingNumbers
 const names: readonly (keyof RestingNumbers)[] = [
   'epochMs',
   'nextId',
-  'lastHeardMs',
+  'lastReceivedMs',
   'peerMessageBytesMax',
   'rekeysReceived',
   'recordsSealed',

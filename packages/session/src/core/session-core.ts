@@ -73,7 +73,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
   #goOn(numbers: RestingNumbers): void {
     this.lifecycle.isConfirmed = true
     this.outgoing.nextId = numbers.nextId
-    this.liveness.lastHeardMs = numbers.lastHeardMs
+    this.liveness.lastReceivedMs = numbers.lastReceivedMs
     this.outgoing.peerMessageBytesMax = numbers.peerMessageBytesMax
     this.#reader.rekeysReceived = numbers.rekeysReceived
     this.#parts.writer.counts = numbers
@@ -112,7 +112,7 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
     const numbers = packNumbers({
       epochMs: epochMs,
       nextId: this.outgoing.nextId,
-      lastHeardMs: this.liveness.lastHeardMs,
+      lastReceivedMs: this.liveness.lastReceivedMs,
       peerMessageBytesMax: this.outgoing.peerMessageBytesMax,
       rekeysReceived: this.#reader.rekeysReceived,
       recordsSealed: writer.rest(secrets.send),
@@ -136,7 +136,9 @@ export class SessionCore implements Phase, StreamSession, LaneSession {
 
   get #unusedMs(): number {
     const { environment, writer } = this.#parts
-    return environment.clock.monotonicMs() - Math.max(this.liveness.lastHeardMs, writer.lastWriteMs)
+    return (
+      environment.clock.monotonicMs() - Math.max(this.liveness.lastReceivedMs, writer.lastWriteMs)
+    )
   }
 
   get #isQuiet(): boolean {

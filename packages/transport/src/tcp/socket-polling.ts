@@ -24,7 +24,7 @@ export class SocketPolling implements Pollable {
   readonly #canYield: () => boolean
   #isAble: boolean | undefined
   #hope = 0
-  #heardMs = Number.NEGATIVE_INFINITY
+  #receivedMs = Number.NEGATIVE_INFINITY
   #saidBytes = 0
   #isAwake = false
 
@@ -43,8 +43,8 @@ export class SocketPolling implements Pollable {
    * Call this when bytes have arrived, with that time and the time when the receiver had finished.
    */
   heard(bytes: number, atMs: number, doneMs: number): void {
-    const pauseUs = (atMs - this.#heardMs) * 1_000
-    this.#heardMs = doneMs
+    const pauseUs = (atMs - this.#receivedMs) * 1_000
+    this.#receivedMs = doneMs
     const isTransfer = bytes > answerBytesMax || this.#saidBytes > answerBytesMax
     this.#saidBytes = 0
     // A transfer keeps the loop busy anyway, and needs the processor most.
@@ -59,7 +59,7 @@ export class SocketPolling implements Pollable {
   }
 
   turn(nowMs: number): boolean {
-    this.#isAwake = this.#hope >= hopeMin && (nowMs - this.#heardMs) * 1_000 < socketPollUs
+    this.#isAwake = this.#hope >= hopeMin && (nowMs - this.#receivedMs) * 1_000 < socketPollUs
     return this.#isAwake
   }
 }

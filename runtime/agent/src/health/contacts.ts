@@ -65,9 +65,9 @@ export class Contacts {
   }
 
   /** When the last record of a session arrived, to a tenth of a second so that it stays the same. */
-  heardIn(session: Pick<Session, 'heardMs'>): number {
+  heardIn(session: Pick<Session, 'receivedMs'>): number {
     const startMs = Math.round((this.#clock.wallMs() - this.#clock.monotonicMs()) / 100) * 100
-    return Math.min(Math.round(startMs + session.heardMs), this.#clock.wallMs())
+    return Math.min(Math.round(startMs + session.receivedMs), this.#clock.wallMs())
   }
 
   /** The release of Myelin that the peer named in its last session, if it did. */

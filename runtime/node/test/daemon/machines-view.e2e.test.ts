@@ -55,7 +55,7 @@ test('every quiet session of a page gets its ping, also if the looks are slow', 
   const pinged = new Set<number>()
   const rows = Array.from({ length: 50 }, (_, at) => {
     const ping = async () => void pinged.add(at)
-    return { session: { isOpen: true, unansweredMs: 0, heardMs: -10_000, ping } as never }
+    return { session: { isOpen: true, unansweredMs: 0, receivedMs: -10_000, ping } as never }
   })
   for (let look = 0; look < 5; look += 1) {
     probes.refresh(rows)

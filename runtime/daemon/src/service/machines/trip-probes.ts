@@ -21,8 +21,8 @@ export class TripProbes {
   /** The answers reach the statistics of the sessions, where a later look finds them. */
   refresh(shown: readonly { readonly session: Session | undefined }[]): void {
     const nowMs = this.#clock.monotonicMs()
-    const isQuiet = ({ isPadded, unansweredMs, heardMs }: Session) =>
-      !isPadded && unansweredMs === 0 && nowMs - heardMs > quietMs
+    const isQuiet = ({ isPadded, unansweredMs, receivedMs }: Session) =>
+      !isPadded && unansweredMs === 0 && nowMs - receivedMs > quietMs
     const waitedMs = (session: Session): number =>
       nowMs - (this.#pingedMs.get(session) ?? -pauseMs - 1)
     const isDue = (session: Session) => waitedMs(session) > pauseMs || isQuiet(session)
