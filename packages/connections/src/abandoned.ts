@@ -6,7 +6,7 @@ import { type Clock, proxyOfUnknownCaller } from '@myelin/base'
 import type { Session } from '@myelin/session'
 import { isFixed, needsRoaming } from './fixed-connections.ts'
 import { ipEndpointOf } from './ip-endpoints.ts'
-import { abandonedMs, abandonedTrips, silentGraceMs } from './limits.ts'
+import { abandonedMs, abandonedRoundTrips, silentGraceMs } from './limits.ts'
 import type { Link } from './links.ts'
 
 /**
@@ -27,7 +27,7 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
     if (host === undefined || older === undefined || session.isInitiator || !session.isOpen)
       continue
     const { bytesReceived } = session.stats
-    const tripMs = Math.max(next.handshakeMs, health?.roundTripMs ?? 0)
+    const rttMs = Math.max(next.handshakeMs, health?.roundTripMs ?? 0)
     session.ping().catch(() => {})
     const reason =
       older === host
@@ -40,11 +40,11 @@ export function endAbandoned(next: Link, links: readonly Link[], clock: Clock): 
     if (older === host) {
       // A pong in the new session shows that the peer's process is not blocked.
       const ask = () => void (next.session.isOpen && next.session.ping().then(authorizer, () => {}))
-      clock.setTimer(silentGraceMs + Math.max(session.outageMs, abandonedTrips * tripMs), ask)
+      clock.setTimer(silentGraceMs + Math.max(session.outageMs, abandonedRoundTrips * rttMs), ask)
       continue
     }
     // The second timer lets a busy process read its sockets first.
-    clock.setTimer(Math.max(abandonedMs, abandonedTrips * tripMs), () =>
+    clock.setTimer(Math.max(abandonedMs, abandonedRoundTrips * rttMs), () =>
       clock.setTimer(0, authorizer),
     )
   }

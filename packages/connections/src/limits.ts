@@ -76,7 +76,7 @@ export const unhealthyRedialMs = 30_000
  * so many round trips if that is longer.
  */
 export const abandonedMs = 300
-export const abandonedTrips = 3
+export const abandonedRoundTrips = 3
 /** Added to the time that a silent session gets once a new one has opened: its peer may be moving it. */
 export const silentGraceMs = 3_000
 /** How long handlers may run on when an agent closes, and the least time for queued messages after that. */

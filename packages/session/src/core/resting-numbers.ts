@@ -4,7 +4,7 @@
 
 import { latin1Decode } from '@myelin/base'
 import type { ReceiverCounts } from '../messages/receiver.ts'
-import { type TripNumbers, tripOf } from '../messages/round-trips.ts'
+import { type RttNumbers, rttOf } from '../messages/round-trips.ts'
 import type { SenderCounts } from '../messages/sender.ts'
 import type { WriterCounts } from '../records/record-writer.ts'
 import type { SessionStats } from '../session.ts'
@@ -13,7 +13,7 @@ import type { StreamCounts } from '../streams/stream-table.ts'
 /** Whole numbers that are not negative. */
 export interface RestingNumbers
   extends SenderCounts,
-    TripNumbers,
+    RttNumbers,
     ReceiverCounts,
     WriterCounts,
     StreamCounts {
@@ -39,9 +39,9 @@ const names: readonly (keyof RestingNumbers)[] = [
   'recordsOpened',
   'windowBytes',
   'unconfirmedBytes',
-  'tripCode',
-  'lastTripCode',
-  'tripSinceMs',
+  'rttCode',
+  'lastRttCode',
+  'rttSinceMs',
   'messagesSent',
   'sendLimit',
   'sentBytes',
@@ -116,6 +116,6 @@ export function restingStats(packed: string, bytesReceived: number): SessionStat
     queuedBytes: 0,
     heldBytes: 0,
     windowBytes: numbers.windowBytes,
-    roundTripMs: tripOf(numbers.tripCode),
+    roundTripMs: rttOf(numbers.rttCode),
   }
 }

@@ -3,11 +3,11 @@
 import type { Clock } from '@myelin/base'
 
 /** What a session at rest keeps of its round trips. */
-export interface TripNumbers {
-  /** The shortest round trip and the last one, as `tripCodeOf` returns them. */
-  readonly tripCode: number
-  readonly lastTripCode: number
-  readonly tripSinceMs: number
+export interface RttNumbers {
+  /** The shortest round trip and the last one, as `rttCodeOf` returns them. */
+  readonly rttCode: number
+  readonly lastRttCode: number
+  readonly rttSinceMs: number
 }
 
 /** The shortest recent round trip. Longer ones measure queues and not the path. */
@@ -46,11 +46,11 @@ export class RoundTrips {
   }
 
   /** Returns what a session at rest keeps of it. */
-  rest(): TripNumbers {
+  rest(): RttNumbers {
     return {
-      tripCode: tripCodeOf(this.shortestMs),
-      lastTripCode: tripCodeOf(this.#newestMs),
-      tripSinceMs: this.#shortestSinceMs,
+      rttCode: rttCodeOf(this.shortestMs),
+      lastRttCode: rttCodeOf(this.#newestMs),
+      rttSinceMs: this.#shortestSinceMs,
     }
   }
 
@@ -58,13 +58,13 @@ export class RoundTrips {
    * Continues after a rest. Like in an active session, the shortest round trip is forgotten after a
    * while, but never the last one.
    */
-  goOn({ tripCode, lastTripCode, tripSinceMs }: TripNumbers): void {
-    const [shortestMs, newestMs] = [tripOf(tripCode), tripOf(lastTripCode)]
+  goOn({ rttCode, lastRttCode, rttSinceMs }: RttNumbers): void {
+    const [shortestMs, newestMs] = [rttOf(rttCode), rttOf(lastRttCode)]
     if (shortestMs === undefined || newestMs === undefined) return
-    const isRecent = this.nowMs - tripSinceMs < this.#spanMs
+    const isRecent = this.nowMs - rttSinceMs < this.#spanMs
     this.add(isRecent ? shortestMs : newestMs)
     this.#newestMs = newestMs
-    if (isRecent) this.#shortestSinceMs = tripSinceMs
+    if (isRecent) this.#shortestSinceMs = rttSinceMs
   }
 
   #turn(): void {
@@ -81,10 +81,10 @@ export class RoundTrips {
  * Encodes a round trip as a whole number: 0 if it was not measured, otherwise its microseconds plus
  * one.
  */
-function tripCodeOf(tripMs: number | undefined): number {
-  return tripMs === undefined ? 0 : Math.round(tripMs * 1_000) + 1
+function rttCodeOf(rttMs: number | undefined): number {
+  return rttMs === undefined ? 0 : Math.round(rttMs * 1_000) + 1
 }
 
-export function tripOf(code: number): number | undefined {
+export function rttOf(code: number): number | undefined {
   return code === 0 ? undefined : (code - 1) / 1_000
 }

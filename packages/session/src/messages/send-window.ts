@@ -194,8 +194,8 @@ export class SendWindow {
 
   /** Two round trips cover the retransmission of a lost packet. */
   get #targetMs(): number {
-    const tripMs = this.#parts.roundTrips.shortestMs ?? 0
-    return tripMs + Math.max(tripMs, limits.queueDelayMs)
+    const rttMs = this.#parts.roundTrips.shortestMs ?? 0
+    return rttMs + Math.max(rttMs, limits.queueDelayMs)
   }
 
   #check(): boolean {

@@ -24,9 +24,9 @@ const pauseMs = 5
  * On a shorter path, the first window carries 80 MB/s and more, which is enough while there are
  * urgent messages.
  */
-const nearTripMsMax = 3
+const nearRttMsMax = 3
 /** A longer path was measured well enough, and another measurement would delay it. */
-const probedTripMsMax = 20
+const probedRttMsMax = 20
 /** How long after an urgent message the next one is expected. */
 const urgencyMs = 2_000
 /**
@@ -70,22 +70,22 @@ export class AdaptiveWindow {
 
   /** Called when bytes have arrived or were read. Widens the window if it delays the peer. */
   taken(bytes: number): void {
-    const { nowMs, shortestMs: tripMs } = this.#trips
-    if (tripMs !== undefined && tripMs > pauseMs) this.#watchBurst(bytes, nowMs, tripMs)
+    const { nowMs, shortestMs: rttMs } = this.#trips
+    if (rttMs !== undefined && rttMs > pauseMs) this.#watchBurst(bytes, nowMs, rttMs)
     this.#bytes += bytes
     const elapsedMs = nowMs - this.#sinceMs
     // Over less than a round trip, or a few turns of the event loop, a rate only reflects the
     // pieces in which data arrives.
-    if (tripMs === undefined || elapsedMs < Math.max(tripMs, rateMsMin)) return
+    if (rttMs === undefined || elapsedMs < Math.max(rttMs, rateMsMin)) return
     this.#rate = this.#bytes / elapsedMs
     this.#sinceMs = nowMs
     this.#bytes = 0
     const isUrgent = nowMs < this.#urgentUntilMs
-    if (isUrgent && (this.#isProbing || tripMs <= nearTripMsMax)) {
+    if (isUrgent && (this.#isProbing || rttMs <= nearRttMsMax)) {
       this.bytes = this.#bytesMin
       return
     }
-    const needBytes = this.#needOf(isUrgent ? tripMs : Math.max(tripMs, pauseMs))
+    const needBytes = this.#needOf(isUrgent ? rttMs : Math.max(rttMs, pauseMs))
     this.#needBytes = Math.max(this.#needBytes, needBytes)
     if (needBytes > this.bytes) this.#widen()
   }
@@ -101,20 +101,20 @@ export class AdaptiveWindow {
    * it again once the data in flight has arrived, and then call `probed`.
    */
   expectUrgent(): boolean {
-    const { nowMs, shortestMs: tripMs } = this.#trips
+    const { nowMs, shortestMs: rttMs } = this.#trips
     const isNew = nowMs >= this.#urgentUntilMs
     this.#urgentUntilMs = nowMs + urgencyMs
-    if (tripMs === undefined) return false
+    if (rttMs === undefined) return false
     if (isNew) this.#reprobeMs = reprobeMsFirst
     else {
-      if (tripMs <= nearTripMsMax || nowMs - this.#probedMs < this.#reprobeMs) return false
+      if (rttMs <= nearRttMsMax || nowMs - this.#probedMs < this.#reprobeMs) return false
       this.#reprobeMs *= 2
     }
     this.#probedMs = nowMs
-    this.#isProbing = tripMs <= probedTripMsMax
+    this.#isProbing = rttMs <= probedRttMsMax
     // A long path keeps its window. The ping counts if it is faster even so.
     if (!isNew && !this.#isProbing) return true
-    const needBytes = this.#isProbing ? 0 : Math.ceil(this.#needOf(tripMs))
+    const needBytes = this.#isProbing ? 0 : Math.ceil(this.#needOf(rttMs))
     this.bytes = Math.min(this.bytes, Math.max(this.#bytesMin, needBytes))
     return this.#isProbing
   }
@@ -134,9 +134,9 @@ export class AdaptiveWindow {
    * the peer runs out of credit, so the rate stays too low to widen the window. A steady flow does
    * not bring half a window in half a round trip. The bursts of a stream come from its reader.
    */
-  #watchBurst(bytes: number, nowMs: number, tripMs: number): void {
+  #watchBurst(bytes: number, nowMs: number, rttMs: number): void {
     if (typeof this.#bytesMax !== 'number' || nowMs < this.#urgentUntilMs) return
-    if (nowMs - this.#burstSinceMs > tripMs / 2) {
+    if (nowMs - this.#burstSinceMs > rttMs / 2) {
       this.#burstSinceMs = nowMs
       this.#burstBytes = 0
       return
@@ -147,8 +147,8 @@ export class AdaptiveWindow {
     this.#widen()
   }
 
-  #needOf(tripMs: number): number {
-    return spare * this.#rate * tripMs
+  #needOf(rttMs: number): number {
+    return spare * this.#rate * rttMs
   }
 
   /** Call this regularly. It halves a window of which little was needed since the last call. */

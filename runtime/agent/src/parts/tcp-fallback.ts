@@ -116,12 +116,12 @@ export class TcpFallback implements Disposable {
       return
     }
     watch.pausedUntilMs = Number.POSITIVE_INFINITY
-    const tripMs = await agent.ping(peer).catch(() => 0)
+    const rttMs = await agent.ping(peer).catch(() => 0)
     watch.pausedUntilMs = 0
-    const delayMs = tripMs - (watch.stats.roundTripMs ?? 0)
+    const delayMs = rttMs - (watch.stats.roundTripMs ?? 0)
     const isBehind = delayMs >= behind.delayMsMin && delayMs * rate >= behind.bytesMin
     watch.strikes = isBehind ? watch.strikes + 1 : 0
-    const drainMs = tripMs + watch.queuedBytesMax / rate
+    const drainMs = rttMs + watch.queuedBytesMax / rate
     const isSafe = drainMs <= drainMsMax && watch.stats.heldBytes < behind.bytesMin
     if (watch.strikes < strikesMin || !isSafe || this.#watches.get(peer) !== watch) return
     watch.pausedUntilMs = clock.monotonicMs() + retryMs
