@@ -230,7 +230,7 @@ class Cluster {
       window: checkpointEvery * random.pick([2, 3]),
       openMax: random.pick([1, 4]),
       batchRequestsMax: random.pick([1, 3, 100]),
-      patienceTicks: random.pick([8, 20]),
+      viewTimeoutTicks: random.pick([8, 20]),
       statusTicks: random.pick([2, 5]),
     }
   }

@@ -43,7 +43,7 @@ const honest = ['b', 'c', 'd']
 const members = [liar, ...honest]
 const cluster = 'explored'
 const client = 'x'
-const options = { batchRequestsMax: 1, patienceTicks: 2, statusTicks: 1 }
+const options = { batchRequestsMax: 1, viewTimeoutTicks: 2, statusTicks: 1 }
 /** Members that miss something hear of it as if for the first time. */
 const carried: ReadonlySet<PbftMessage['kind']> = new Set([
   'propose',

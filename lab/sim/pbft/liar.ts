@@ -55,7 +55,7 @@ export class PbftLiar {
     this.#twins = [twin(), twin()]
     this.#lieChance = this.#random.pick([0, 0.05, 0.3])
     // Shortly before the others lose their patience.
-    const patienceMs = (options.patienceTicks ?? 20) * tickMs
+    const patienceMs = (options.viewTimeoutTicks ?? 20) * tickMs
     this.#lateMs = this.#random.pick([0, 0, 0, 0.9 * patienceMs])
     this.#isSuspicious = this.#random.chance(0.5)
     this.#tick()

@@ -17,10 +17,10 @@ export async function leave(old: Link, clock: Clock, stallMs: number): Promise<v
   // Messages that still wait for this session come before the request. They are sent in the turn in which it gets ready.
   if (old.after !== undefined) await old.after.then(() => sleep(clock, 0))
   let timer: Timer
-  const patience = new AbortController()
+  const deadline = new AbortController()
   const wait = (): void => {
     timer = setProgressTimer({ clock, stallMs, progress: () => old.transferredBytes }, () =>
-      session.isHeldBack ? wait() : patience.abort({ code: 'SESSION_REQUEST_TIMEOUT' }),
+      session.isHeldBack ? wait() : deadline.abort({ code: 'SESSION_REQUEST_TIMEOUT' }),
     )
   }
   wait()
@@ -28,7 +28,7 @@ export async function leave(old: Link, clock: Clock, stallMs: number): Promise<v
   await session
     .request(handoverTypeName, emptyBytes, {
       timeoutMs: Infinity,
-      signal: patience.signal,
+      signal: deadline.signal,
       priority: 'low',
     })
     .then(

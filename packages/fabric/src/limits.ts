@@ -85,7 +85,7 @@ export const publicationsUnreadMax = 65_536
  * How long a peer that answers pings and reads nothing delays a publication or broadcast. Then it
  * is skipped until it reads.
  */
-export const subscriberPatienceMs = 10_000
+export const subscriberTimeoutMs = 10_000
 /** The same for a peer that does not answer pings either. */
 export const peerSilenceMs = 1000
 assertLimits(outboxBytesMax > packetPayloadBytesMax, 'an outbox holds the largest message')

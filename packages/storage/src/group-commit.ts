@@ -10,7 +10,7 @@
 
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { explain } from './faults.ts'
-import { syncPatienceMs } from './limits.ts'
+import { syncDelayMsMax } from './limits.ts'
 import { LogFile } from './log-file.ts'
 
 export interface GroupCommitParts {
@@ -46,7 +46,7 @@ interface Group extends PromiseWithResolvers<void> {
   isAwaited: boolean
   /** True if it may not wait for further transactions. */
   isDue: boolean
-  patience: NodeJS.Timeout | undefined
+  delay: NodeJS.Timeout | undefined
 }
 
 export class GroupCommit {
@@ -131,7 +131,7 @@ export class GroupCommit {
 
   fail(cause: unknown): Error {
     this.#failure ??= this.#parts.failed(explain(this.#parts.path, cause))
-    clearTimeout(this.#group?.patience)
+    clearTimeout(this.#group?.delay)
     this.#group?.reject(this.#failure)
     this.#group?.begun?.resolve()
     return this.#failure
@@ -169,10 +169,10 @@ export class GroupCommit {
       if (this.#failure !== undefined) throw this.#failure
       this.commitNow()
       if (!group.isDue) {
-        group.patience ??= setTimeout(this.#hurry, syncPatienceMs)
+        group.delay ??= setTimeout(this.#hurry, syncDelayMsMax)
         return
       }
-      clearTimeout(group.patience)
+      clearTimeout(group.delay)
       this.#group = undefined
       this.#syncing = group
       group.begun?.resolve()
@@ -221,6 +221,6 @@ function newGroup(): Group {
     changes: 0,
     isAwaited: false,
     isDue: false,
-    patience: undefined,
+    delay: undefined,
   }
 }

@@ -6,7 +6,7 @@ import { assertLimits, kib } from '@myelin/base'
 export const databaseBusyMs = 5000
 
 /** How long a committed change that no caller waits for may wait for the sync of another, in ms. */
-export const syncPatienceMs = 5
+export const syncDelayMsMax = 5
 
 /** A sync that takes less than this, in ms, is fast: handing it to a thread would add much to it. */
 export const syncFastMs = 1

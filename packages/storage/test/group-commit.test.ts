@@ -66,7 +66,7 @@ test('a change that no caller waits for is committed at once, and shares the nex
   assert.deepEqual([log.syncs.length, counts.durable], [1, 0])
   log.syncs[0]?.resolve()
   await settled
-  t.mock.timers.tick(limits.syncPatienceMs)
+  t.mock.timers.tick(limits.syncDelayMsMax)
   await commits.close()
   assert.deepEqual([log.syncs.length, counts.durable], [1, 2])
 })
@@ -76,7 +76,7 @@ test('such a change is synced after a moment, when a caller asks, and before the
   const log = heldLog()
   const { commits, counts, add } = open(t, log)
   const causes = [
-    () => t.mock.timers.tick(limits.syncPatienceMs),
+    () => t.mock.timers.tick(limits.syncDelayMsMax),
     () => commits.settled(),
     () => commits.close(),
   ]

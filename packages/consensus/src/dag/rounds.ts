@@ -57,9 +57,9 @@ export class Rounds implements Voting {
     this.#waited += 1
     if (prefers.reached(this.#round) >= this.#quorum) this.#late += 1
     const { roundTicks, repeatTicks } = this.#contest.parts.options
-    const patience = this.#isSplit ? repeatTicks / 2 : roundTicks
+    const timeoutTicks = this.#isSplit ? repeatTicks / 2 : roundTicks
     const hasNext = this.#round < Number.MAX_SAFE_INTEGER
-    if (hasNext && this.#late > patience * this.#length) this.#enter(this.#round + 1)
+    if (hasNext && this.#late > timeoutTicks * this.#length) this.#enter(this.#round + 1)
     this.#prefer()
   }
 
@@ -135,11 +135,11 @@ export class Rounds implements Voting {
       const { members, id } = this.#contest.parts
       const breaker = members[this.#round % members.length]
       // It has to hear of all commits first, and the others wait for it.
-      const patience = breaker === id ? this.#length : 3 * this.#length
+      const timeoutTicks = breaker === id ? this.#length : 3 * this.#length
       const said = breaker === undefined ? undefined : this.#contest.prefers.of(breaker)
       const isHeard = said?.round === this.#round && this.#mayPrefer(said.vertex)
       if (isHeard) return said.vertex
-      if (this.#waited < patience) return undefined
+      if (this.#waited < timeoutTicks) return undefined
     }
     if (this.#best === undefined) return this.#favourite
     if (this.#contest.vertex(this.#best.vertex) !== undefined) return this.#best.vertex

@@ -12,7 +12,7 @@ export interface Epoch {
   readonly start: number
 }
 
-/** A view takes at least as long as the patience of the members, so no epoch sees as many. */
+/** A view takes at least as long as the timeout of the members, so no epoch sees as many. */
 const viewsPerEpoch = 2 ** 32
 
 export function firstViewOf({ number }: Pick<Epoch, 'number'>): number {

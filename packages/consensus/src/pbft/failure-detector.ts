@@ -1,14 +1,14 @@
 // Notes which members have spoken, and judges whether the primary lets a request wait for too long.
 
 import type { NodeId } from '../raft/membership.ts'
-import { busyPatience, heardTicks } from './limits.ts'
+import { busyTimeoutFactor, heardTicks } from './limits.ts'
 import type { PendingRequests } from './pending-requests.ts'
 
 export interface ViewProgress {
   /** Undefined while the members replace the primary. */
   readonly primary: NodeId | undefined
   readonly executed: number
-  readonly patienceTicks: number
+  readonly viewTimeoutTicks: number
 }
 
 export class FailureDetector {
@@ -41,15 +41,18 @@ export class FailureDetector {
    * A busy primary that goes on deciding gets longer for each request, since another one would only have more to
    * do. It does not get forever, as it may pass over the requests of one client.
    */
-  isLate(tick: number, { primary, executed, patienceTicks }: ViewProgress): boolean {
+  isLate(tick: number, { primary, executed, viewTimeoutTicks }: ViewProgress): boolean {
     const { oldest, travelTicks } = this.#pending
     if (oldest === undefined) return false
     if (executed > this.#progress.executed) this.#progress = { executed, tick }
-    const isBusy = tick - this.#progress.tick <= patienceTicks
+    const isBusy = tick - this.#progress.tick <= viewTimeoutTicks
     const isThere =
       primary !== undefined &&
       (this.hears(primary, tick) || isRecent(this.#transferTicks.get(primary), tick))
-    return tick - oldest > patienceTicks * (isBusy ? busyPatience : 1) + (isThere ? travelTicks : 0)
+    return (
+      tick - oldest >
+      viewTimeoutTicks * (isBusy ? busyTimeoutFactor : 1) + (isThere ? travelTicks : 0)
+    )
   }
 }
 

@@ -47,12 +47,12 @@ export const messagesPerTickMax: Partial<Record<PbftMessage['kind'], number>> = 
 export const membersMin = 4
 
 /**
- * Views that fail in a row before the patience of members grows no longer. After a long outage, the cluster has to
+ * Views that fail in a row before the timeout of members grows no longer. After a long outage, the cluster has to
  * decide again within this time: 32 s by default.
  */
-export const patienceDoublingsMax = 4
+export const timeoutDoublingsMax = 4
 /** How many times as long a request may wait while the primary goes on deciding others. */
-export const busyPatience = 8
+export const busyTimeoutFactor = 8
 /** Bytes of waiting requests for which a primary gets one tick more, and the most that they add. */
 export const travelBytesPerTick = 4 * kib
 export const travelTicksMax = 300

@@ -14,7 +14,7 @@ export interface PbftOptions {
   /** Bytes of all commands of a batch. */
   readonly batchBytesMax: number
   /** How long a request may wait before its primary is replaced. Doubles with each view that fails. */
-  readonly patienceTicks: number
+  readonly viewTimeoutTicks: number
   /** How often members that wait for something tell the others what they have. */
   readonly statusTicks: number
 }
@@ -25,7 +25,7 @@ export const pbftDefaults: PbftOptions = {
   openMax: 4,
   batchRequestsMax: 1024,
   batchBytesMax: mib,
-  patienceTicks: 20,
+  viewTimeoutTicks: 20,
   statusTicks: 5,
 }
 
@@ -34,6 +34,9 @@ export function checkPbftOptions(options: PbftOptions): void {
     options.window >= 2 * options.checkpointEvery,
     'window must hold two checkpoints, or the cluster waits for each of them',
   )
-  assert(options.statusTicks < options.patienceTicks, 'statusTicks must be below patienceTicks')
+  assert(
+    options.statusTicks < options.viewTimeoutTicks,
+    'statusTicks must be below viewTimeoutTicks',
+  )
   assert(options.openMax > 0, 'openMax must be above 0')
 }

@@ -199,8 +199,8 @@ export class PbftNode {
     this.#pending.postpone(isTransferring, views.changeBytes)
     this.#detector.transferring(transferring, this.#ticks)
     const { primary, executed } = this
-    const { patienceTicks } = views
-    const isLate = this.#detector.isLate(this.#ticks, { primary, executed, patienceTicks })
+    const { viewTimeoutTicks } = views
+    const isLate = this.#detector.isLate(this.#ticks, { primary, executed, viewTimeoutTicks })
     views.tick({ isLate, isTransferring })
     catchUp.tick(this.#ticks, transferring)
   }

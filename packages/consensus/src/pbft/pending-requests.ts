@@ -109,7 +109,7 @@ export class PendingRequests {
     }
   }
 
-  /** A new primary gets the whole patience for each request. */
+  /** A new primary gets the whole timeout for each request. */
   restart(tick: number): void {
     for (const pending of this.#pending.values()) {
       pending.since = tick

@@ -6,7 +6,7 @@ import { equalBytes } from '@myelin/base'
 import type { NodeId } from '../raft/membership.ts'
 import type { Agreement } from './agreement.ts'
 import type { Epoch } from './epochs.ts'
-import { patienceDoublingsMax, signedBytes } from './limits.ts'
+import { signedBytes, timeoutDoublingsMax } from './limits.ts'
 import type { Certificate, Digest, NewView, PbftFault, PbftRecord, ViewChange } from './messages.ts'
 import type { PbftOptions } from './options.ts'
 import type { Output } from './output.ts'
@@ -47,8 +47,8 @@ export class ViewChanges {
   }
 
   /** How long a request or a view change may take. */
-  get patienceTicks(): number {
-    return this.#parts.options.patienceTicks * 2 ** Math.min(this.#failed, patienceDoublingsMax)
+  get viewTimeoutTicks(): number {
+    return this.#parts.options.viewTimeoutTicks * 2 ** Math.min(this.#failed, timeoutDoublingsMax)
   }
 
   /** Requests take effect again. */
@@ -73,13 +73,13 @@ export class ViewChanges {
     if (isTransferring && this.#postponed < postponedTicksMax(this.changeBytes))
       this.#postponed += 1
     else this.#waited += 1
-    if (this.#waited > this.patienceTicks) this.start(agreement.view + 1)
+    if (this.#waited > this.viewTimeoutTicks) this.start(agreement.view + 1)
   }
 
   takeSuspicion(from: NodeId, view: number): PbftFault | undefined {
     const { agreement, options } = this.#parts
     if (view !== agreement.view || !agreement.isActive) return 'pbft_wrong_view'
-    this.#suspicions.set(from, options.patienceTicks)
+    this.#suspicions.set(from, options.viewTimeoutTicks)
     this.#join()
     return undefined
   }
@@ -197,7 +197,7 @@ export class ViewChanges {
   #suspect(): void {
     const { agreement, id, options, out } = this.#parts
     const leftTicks = this.#suspicions.get(id) ?? 0
-    if (leftTicks > options.patienceTicks - options.statusTicks) return
+    if (leftTicks > options.viewTimeoutTicks - options.statusTicks) return
     out.tell({ kind: 'suspect', view: agreement.view })
     this.takeSuspicion(id, agreement.view)
   }

@@ -73,7 +73,7 @@ export class RaftNode {
   #vote: NodeId | undefined
   #votes = new Map<NodeId, boolean>()
   #sinceElection = 0
-  #patience = 0
+  #electionTimeout = 0
   /** What this node does as the leader of its term. */
   #leadership: Leadership | undefined
   readonly #outbox: Outbox
@@ -124,7 +124,7 @@ export class RaftNode {
     this.#sinceElection += 1
     if (this.#leadership !== undefined) {
       if (!this.#leadership.tick()) this.#becomeFollower(this.term, undefined)
-    } else if (this.#mayLead && this.#sinceElection >= this.#patience) {
+    } else if (this.#mayLead && this.#sinceElection >= this.#electionTimeout) {
       this.#sinceElection = 0
       this.campaign()
     }
@@ -161,7 +161,7 @@ export class RaftNode {
       this.#send({ kind: 'transfer', to: this.leader, term: 0, node })
   }
 
-  /** Forgets the leader, so that this node may vote for another one before its patience ends. */
+  /** Forgets the leader, so that this node may vote for another one before its election timeout. */
   forgetLeader(): void {
     if (this.role === 'follower' && this.#options.reads === 'quorum') this.leader = undefined
   }
@@ -426,7 +426,7 @@ export class RaftNode {
     this.leader = undefined
     this.#sinceElection = 0
     const { electionTicks } = this.#options
-    this.#patience = electionTicks + Math.floor(this.#random() * electionTicks)
+    this.#electionTimeout = electionTicks + Math.floor(this.#random() * electionTicks)
     this.#votes.clear()
     this.#leadership = undefined
   }

@@ -50,7 +50,7 @@ export async function changeMembers(
     seen = members
     const isBusy = isJoint(members) || hasChangeInLog(node)
     if (node.leader !== undefined) sinceMs = Math.max(sinceMs, driver.transferMs)
-    if (clock.monotonicMs() > endMs && driver.patienceMs(sinceMs) <= 0) {
+    if (clock.monotonicMs() > endMs && driver.waitLeftMs(sinceMs) <= 0) {
       const isOther = isBusy && node.leader !== undefined
       throw noQuorum(isOther ? 'a change of members is still under way' : lateness(node))
     }

@@ -129,8 +129,8 @@ export class Driver<Ready> {
         if (!(cause instanceof BaseError && cause.code === 'BASE_DEADLINE')) throw cause
         const holds = grace?.holds() === true
         if (holds) sinceMs = Math.max(sinceMs, this.transferMs)
-        const patienceMs = fixedMs === undefined ? this.patienceMs(sinceMs) : 0
-        timeoutMs = holds && leftMs >= periodMs ? periodMs : Math.min(periodMs, patienceMs)
+        const waitLeftMs = fixedMs === undefined ? this.waitLeftMs(sinceMs) : 0
+        timeoutMs = holds && leftMs >= periodMs ? periodMs : Math.min(periodMs, waitLeftMs)
         if (timeoutMs <= 0) throw noQuorum(typeof message === 'string' ? message : message())
       }
   }
@@ -139,7 +139,7 @@ export class Driver<Ready> {
    * How much longer a decision is awaited whose default limit has passed, in ms from now. An outage
    * of far links is waited out while a majority is connected.
    */
-  patienceMs(sinceMs: number): number {
+  waitLeftMs(sinceMs: number): number {
     const { clock, links, voters, timeoutMs } = this.#parts
     if (links === undefined || timeoutMs !== undefined) return 0
     const outages = voters().flatMap((voter) => links.outageMs(voter) ?? [])

@@ -6,7 +6,7 @@ import { type Clock, withDeadline } from '@myelin/base'
 import { ProgressDeadline } from '@myelin/base/progress'
 import type { Link } from '@myelin/connections'
 import { FabricError } from '@myelin/connections'
-import { peerSilenceMs, subscriberPatienceMs } from '../limits.ts'
+import { peerSilenceMs, subscriberTimeoutMs } from '../limits.ts'
 
 export interface RoomOptions {
   readonly clock: Clock
@@ -40,10 +40,7 @@ export async function roomOf(link: Link, { clock, signal }: RoomOptions): Promis
   const { session } = link
   const timeoutMs = Math.max(peerSilenceMs, 4 * (link.health?.roundTripMs ?? 0))
   let receivedMs = clock.monotonicMs()
-  const deadline = new ProgressDeadline(
-    Math.max(subscriberPatienceMs, session.outageMs),
-    receivedMs,
-  )
+  const deadline = new ProgressDeadline(Math.max(subscriberTimeoutMs, session.outageMs), receivedMs)
   while (!isDrained && !link.isStuck) {
     const { deliveredBytes, stats } = session
     if (session.isOpen) session.ping().catch(() => {})

@@ -132,5 +132,5 @@ export const mailTracesMax = 4096
  * How long a relay or broker has to accept mail before the next one is tried, and how long it then
  * comes last.
  */
-export const keeperPatienceMs = 5000
+export const keeperTimeoutMs = 5000
 export const keeperSlowMs = 60_000

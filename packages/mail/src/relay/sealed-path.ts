@@ -14,7 +14,7 @@ import {
   sealMail,
 } from '@myelin/identity'
 import { mailTypeName } from '@myelin/wire'
-import { keeperPatienceMs, keeperSlowMs } from '../mailbox/limits.ts'
+import { keeperSlowMs, keeperTimeoutMs } from '../mailbox/limits.ts'
 import { encodeMailBatch, mailIdBytes } from '../mailbox/mail-codec.ts'
 import { isTooLargeForPath } from '../mailbox/path-faults.ts'
 import type { Mail, MailBatch, MailPath, MailPathName } from '../mailbox/ports.ts'
@@ -92,7 +92,7 @@ export function sealedPath(parts: SealedPathParts): MailPath {
         })
         attempts.push(attempt)
         try {
-          return await withDeadline(attempt, { clock, ...patienceWith(keeper, mails), what: name })
+          return await withDeadline(attempt, { clock, ...deadlineFor(keeper, mails), what: name })
         } catch {
           // It may still answer, but as long as there are others, mail does not wait for it.
           slow.add(keeper)
@@ -117,13 +117,13 @@ export function sealedPath(parts: SealedPathParts): MailPath {
 }
 
 /** When the next keeper gets the mails too. Only mail that is costly to repeat waits out an outage. */
-function patienceWith(
+function deadlineFor(
   { link }: MailKeeper,
   mails: readonly Mail[],
 ): Pick<DeadlineOptions, 'timeoutMs' | 'progress'> {
   const bytes = mails.reduce((sum, { payload }) => sum + payload.length, 0)
   const outageMs = link !== undefined && bytes > hedgedBytesMax ? link.outageMs() : 0
-  return { timeoutMs: keeperPatienceMs + outageMs, progress: link?.transferredBytes }
+  return { timeoutMs: keeperTimeoutMs + outageMs, progress: link?.transferredBytes }
 }
 
 async function give(

@@ -19,7 +19,7 @@ export interface SuspicionParts {
 }
 
 /** With a single accuser, the time is this many times as long as with enough of them. */
-const patience = 6
+const timeoutFactorMax = 6
 
 export class Suspicions {
   readonly #parts: SuspicionParts
@@ -53,14 +53,14 @@ export class Suspicions {
   }
 
   /** How long a suspect has from the first accusation, with this number of accusers. */
-  patienceMs(accusers: number): number {
+  timeoutMs(accusers: number): number {
     const { options, table } = this.#parts
     const scale = Math.max(1, Math.log10(table.living + 1))
     const leastMs = options.suspicionFactor * scale * options.probeMs
     const needed = this.#accusersNeeded()
     if (needed === 0 || accusers > needed) return leastMs
     const share = Math.log(accusers) / Math.log(needed + 1)
-    return leastMs * (patience - (patience - 1) * share)
+    return leastMs * (timeoutFactorMax - (timeoutFactorMax - 1) * share)
   }
 
   /** In addition to the first; none if there are too few members. */
@@ -78,7 +78,7 @@ export class Suspicions {
     const { clock, options, failed, progress } = this.#parts
     entry.verdict?.cancel()
     const waitedMs = clock.monotonicMs() - entry.suspectedMs
-    const leftMs = Math.max(0, this.patienceMs(entry.accusations?.size ?? 1) - waitedMs)
+    const leftMs = Math.max(0, this.timeoutMs(entry.accusations?.size ?? 1) - waitedMs)
     const dueMs = clock.monotonicMs() + leftMs
     entry.verdict = clock.setTimer(leftMs, () => {
       const movedBytes = progress(entry.presence.agent) - (this.#startBytes.get(entry) ?? 0)

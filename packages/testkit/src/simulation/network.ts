@@ -12,10 +12,10 @@ import {
 import { type DatagramEndpoint, datagramTransportOn } from './datagrams.ts'
 import type { LinkQuality } from './link-quality.ts'
 import type { SeededRandom } from './seeded-random.ts'
-import { SimulatedConnection, streamPatienceMs } from './stream.ts'
+import { SimulatedConnection, streamTimeoutMs } from './stream.ts'
 import type { SimulatedMachine, SimulatedWorld } from './world.ts'
 
-const dialPatienceMs = 5_000
+const dialTimeoutMs = 5_000
 /** The longest time that a datagram is held back behind later ones, in ms. */
 const reorderMsMax = 50
 
@@ -197,7 +197,7 @@ export class SimulatedNetwork {
     // Each loss costs a retransmission timeout that doubles, as TCP's does.
     for (
       let timeoutMs = 200;
-      this.#random.chance(loss) && timeoutMs < streamPatienceMs;
+      this.#random.chance(loss) && timeoutMs < streamTimeoutMs;
       timeoutMs *= 2
     )
       ms += timeoutMs
@@ -228,7 +228,7 @@ export class SimulatedNetwork {
     const there = this.transitMs(host.name, remote, 60)
     const back = this.transitMs(remote, host.name, 60)
     if (there === undefined || back === undefined) {
-      this.#simulation.schedule(dialPatienceMs, () => {
+      this.#simulation.schedule(dialTimeoutMs, () => {
         if (host.isUp)
           reject(
             new TransportError('TRANSPORT_TIMEOUT', `${address} does not answer`, {

@@ -7,7 +7,7 @@ import type { SeededRandom } from './seeded-random.ts'
 import type { SimulatedMachine, SimulatedWorld } from './world.ts'
 
 /** How long TCP keeps trying before the connection breaks, in ms. */
-export const streamPatienceMs = 15_000
+export const streamTimeoutMs = 15_000
 const lineBytesMax = 256 * 1024
 const segmentBytesMax = 64 * 1024
 
@@ -112,7 +112,7 @@ export class SimulatedConnection {
     const line = this.near.host === host ? this.#there : this.#back
     const ms = this.#network.transitMs(line.from.name, line.to.name, 40)
     this.#simulation.schedule(
-      ms === undefined ? streamPatienceMs : ms + this.#network.random.between(0, 200),
+      ms === undefined ? streamTimeoutMs : ms + this.#network.random.between(0, 200),
       () => line.reset('reset by peer'),
     )
   }
@@ -138,7 +138,7 @@ export class SimulatedConnection {
     }
     if (this.#isOver || !end.host.isUp) return
     this.#end()
-    const ms = this.#network.transitMs(line.from.name, line.to.name, 40) ?? streamPatienceMs
+    const ms = this.#network.transitMs(line.from.name, line.to.name, 40) ?? streamTimeoutMs
     this.#simulation.schedule(ms, () => line.reset('reset by peer'))
   }
 
@@ -273,7 +273,7 @@ class Line {
     const { simulation, connection } = this.#parts
     const sinceMs = simulation.nowMs
     this.#stalledSinceMs = sinceMs
-    simulation.schedule(streamPatienceMs, () => {
+    simulation.schedule(streamTimeoutMs, () => {
       if (this.#stalledSinceMs === sinceMs) connection.break('timed out')
     })
   }

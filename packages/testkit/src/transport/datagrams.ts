@@ -17,7 +17,7 @@ export interface DatagramSubject {
   dispose(): Promise<void>
 }
 
-const patienceMs = 15_000
+const waitMsMax = 15_000
 
 class DatagramRecorder implements DatagramHandlers {
   readonly received: { readonly bytes: Uint8Array; readonly from: string }[] = []
@@ -46,7 +46,7 @@ class DatagramRecorder implements DatagramHandlers {
       const work = new Promise<void>((resolve) => {
         this.#wake = resolve
       })
-      await withDeadline(work, { clock: systemClock, timeoutMs: patienceMs, what })
+      await withDeadline(work, { clock: systemClock, timeoutMs: waitMsMax, what })
     }
   }
 }

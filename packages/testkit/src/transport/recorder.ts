@@ -8,7 +8,7 @@ import type { ByteStream, ByteStreamHandlers } from '@myelin/transport'
 /**
  * How long a test waits for a condition, in ms. After that it fails with the name of the condition.
  */
-const patienceMs = 15_000
+const waitMsMax = 15_000
 
 export type StreamEvent = 'data' | 'drain' | 'end' | 'closed'
 
@@ -75,7 +75,7 @@ export class StreamRecorder implements ByteStreamHandlers {
   until(what: string, condition: () => boolean): Promise<void> {
     if (condition()) return Promise.resolve()
     const work = new Promise<void>((resolve) => this.#waiters.push({ condition, resolve }))
-    return withDeadline(work, { clock: systemClock, timeoutMs: patienceMs, what })
+    return withDeadline(work, { clock: systemClock, timeoutMs: waitMsMax, what })
   }
 
   #note(event: StreamEvent, act: () => void): void {

@@ -50,7 +50,7 @@ export interface ShmOptions extends ListenerOptions {
   readonly pollUs?: number
 }
 
-interface Patience {
+interface WaitOptions {
   readonly spinUs: number
   readonly pollUs: number
 }
@@ -71,7 +71,7 @@ export function shmTransport(
   const { connectionsMax = shmConnectionsDefault, logger = silentLogger } = options
   const bounds = listenerBounds({ ...options, connectionsMax })
   const ringBytes = ringBytesOf(options.ringBytes ?? shmRingBytesDefault)
-  const patience = { ...patienceOf(options), isThrifty }
+  const waiting = { ...waitOptionsOf(options), isThrifty }
   const { platform } = process
   return {
     kind: 'stream',
@@ -84,7 +84,7 @@ export function shmTransport(
       checkUnixPath(path, path, platform)
       const names = { localAddress: unnamedAddress, remoteAddress: shmAddress(path) }
       const wrap = (socket: Socket, rings: SharedRings) =>
-        new ShmStream({ socket, ...rings, ...names, ...patience })
+        new ShmStream({ socket, ...rings, ...names, ...waiting })
       return dialShm({ path: shortUnixPath(path, platform), what, signal, wrap })
     },
     listen: async (address, onStream) => {
@@ -93,7 +93,7 @@ export function shmTransport(
       requireSharedMemory()
       const names = { localAddress: shmAddress(path), remoteAddress: unnamedAddress }
       const handshakes = new Handshakes({ what, ringBytes, logger }, (socket, rings) =>
-        onStream(new ShmStream({ socket, ...rings, ...names, ...patience })),
+        onStream(new ShmStream({ socket, ...rings, ...names, ...waiting })),
       )
       const addresses = [names.localAddress]
       const onSocket = (socket: Socket) => handshakes.admit(socket)
@@ -196,7 +196,7 @@ function dialShm({ path, what, signal, wrap }: DialShm): Promise<ByteStream> {
   })
 }
 
-function patienceOf({ spinUs, pollUs }: ShmOptions): Patience {
+function waitOptionsOf({ spinUs, pollUs }: ShmOptions): WaitOptions {
   const isAlone = availableParallelism() < 2
   return {
     spinUs: integerOption('spinUs', spinUs ?? (isAlone ? 0 : shmSpinUsDefault), 0, shmSpinUsMax),
