@@ -38,7 +38,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'removal-outweighed',
     what: 'a removed agent returns with its mesh pass or certificate',
     by: {
-      test: 'packages/guard/test/judgement.test.ts',
+      test: 'packages/guard/test/peer-decision.test.ts',
       title: 'each step can refuse an agent that all later ones would let in',
     },
   },

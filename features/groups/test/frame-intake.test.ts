@@ -16,13 +16,13 @@ const upTo = (count: number) => Array.from({ length: count }, (_, i) => i)
 /** Hands over numbered frames of a sender whose certificate has expired. */
 function lapsedFrames(count: number) {
   const clock = new VirtualClock()
-  const judgement = { isAdmitted: false, reason: 'certificate_expired' }
+  const decision = { isAdmitted: false, reason: 'certificate_expired' }
   const handlers: Handler[] = []
   const fabric = {
     types: { get: () => ({}) },
     handle: (_type: string, handler: Handler) => handlers.push(handler),
   }
-  const host = { fabric, judge: { of: () => judgement }, clock, logger: silentLogger }
+  const host = { fabric, judge: { of: () => decision }, clock, logger: silentLogger }
   const taken: unknown[] = []
   const receive = async (_from: string, [number]: Uint8Array) => ok(taken.push(number))
   const running = { receive } as unknown as RunningGroups
@@ -30,7 +30,7 @@ function lapsedFrames(count: number) {
   const life = { isEnded: false, closing: new AbortController() } as GroupsLife
   handleFrames(host as unknown as FeatureHost, slot, life)
   for (const i of upTo(count)) void handlers[0]?.({ from: 'alice', payload: Uint8Array.of(i, 0) })
-  return { clock, judgement, taken }
+  return { clock, decision, taken }
 }
 
 test('a certificate that has expired for good leaves handlers for other members', async () => {
@@ -42,10 +42,10 @@ test('a certificate that has expired for good leaves handlers for other members'
 })
 
 test('a few frames outlast a long lapse, in order', async () => {
-  const { clock, judgement, taken } = lapsedFrames(32)
+  const { clock, decision, taken } = lapsedFrames(32)
   await clock.advance(5 * minuteMs)
   assert.deepEqual(taken, [])
-  judgement.isAdmitted = true
+  decision.isAdmitted = true
   await clock.advance(minuteMs)
   assert.deepEqual(taken, upTo(32))
 })

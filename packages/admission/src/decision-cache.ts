@@ -1,7 +1,7 @@
 // Keeps the decisions on agents without a session until something changes, and logs each refusal once.
 
 import { type Clock, RecentMap } from '@myelin/base'
-import type { Gate, Guard, Judgement, Refused, SecurityLog } from '@myelin/guard'
+import type { Gate, Guard, PeerDecision, Refused, SecurityLog } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type { AdmissionAudit } from './admission-audit.ts'
 
@@ -14,7 +14,7 @@ interface CacheParts {
 
 /** A decision, with what it depends on. */
 interface Kept {
-  readonly judgement: Judgement
+  readonly decision: PeerDecision
   readonly revision: number
   readonly isUnrecorded: boolean | undefined
   /** The clock can be set back. */
@@ -29,10 +29,10 @@ const keptMs = 60_000
 
 export class DecisionCache {
   readonly #parts: CacheParts
-  readonly #judge: (agent: AgentId) => Judgement
+  readonly #judge: (agent: AgentId) => PeerDecision
   readonly #kept = new RecentMap<AgentId, Kept>(keptMax)
 
-  constructor(parts: CacheParts, authorizer: (agent: AgentId) => Judgement) {
+  constructor(parts: CacheParts, authorizer: (agent: AgentId) => PeerDecision) {
     this.#parts = parts
     this.#judge = authorizer
   }
@@ -49,19 +49,19 @@ export class DecisionCache {
       before?.revision === guard.revision && nowMs >= before.fromMs && nowMs < before.untilMs
     const isUnrecorded = this.#parts.audit?.refuses(agent)
     if (isCurrent && before.isUnrecorded === isUnrecorded) return before
-    const judgement = this.#judge(agent)
-    if (!judgement.isAdmitted) this.#refuse(agent, judgement, before?.judgement)
+    const decision = this.#judge(agent)
+    if (!decision.isAdmitted) this.#refuse(agent, decision, before?.decision)
     // Collecting the facts may have added an entry to the trust store. That is not a change.
     const { revision } = guard
-    const { expiresMs = Number.POSITIVE_INFINITY } = judgement.isAdmitted ? judgement : {}
+    const { expiresMs = Number.POSITIVE_INFINITY } = decision.isAdmitted ? decision : {}
     const untilMs = Math.min(nowMs + keptMs, expiresMs)
-    const gate = judgement.isAdmitted ? guard.gate(agent, judgement) : undefined
-    const kept = { judgement, revision, isUnrecorded, fromMs: nowMs, untilMs, gate }
+    const gate = decision.isAdmitted ? guard.gate(agent, decision) : undefined
+    const kept = { decision, revision, isUnrecorded, fromMs: nowMs, untilMs, gate }
     this.#kept.delete(agent)
     return this.#kept.take(agent, () => kept)
   }
 
-  #refuse(agent: AgentId, { step, reason }: Refused, before: Judgement | undefined): void {
+  #refuse(agent: AgentId, { step, reason }: Refused, before: PeerDecision | undefined): void {
     if (before?.isAdmitted === false && before.reason === reason) return
     const detail = `by way of others: ${step}`
     this.#parts.log?.record({ kind: 'author-refused', severity: 'warning', agent, reason, detail })

@@ -5,7 +5,13 @@
 
 import { RecentMap } from '@myelin/base'
 import { isFipsMode } from '@myelin/crypto'
-import { type Gate, type Guard, type Judgement, judgePeer, type PeerFacts } from '@myelin/guard'
+import {
+  authorizePeer,
+  type Gate,
+  type Guard,
+  type PeerDecision,
+  type PeerFacts,
+} from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import {
   attestationOid,
@@ -23,7 +29,7 @@ export interface PastRightsParts extends FactParts {
   readonly postQuantum: PostQuantumRule
   readonly audit?: AdmissionAudit | undefined
   factsOf(agent: AgentId): PeerFacts
-  judge(agent: AgentId, facts: PeerFacts): Judgement
+  judge(agent: AgentId, facts: PeerFacts): PeerDecision
 }
 
 /** What the last certificate of an agent says, if it has expired. */
@@ -103,7 +109,7 @@ export class PastRights {
 
   /** The roles of an agent in the trust store, unless it would be refused. It logs nothing. */
   rolesOf(agent: AgentId): readonly string[] | undefined {
-    const decision = judgePeer(this.#parts.factsOf(agent))
+    const decision = authorizePeer(this.#parts.factsOf(agent))
     return decision.isAdmitted ? decision.roles : undefined
   }
 

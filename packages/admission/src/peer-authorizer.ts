@@ -1,16 +1,16 @@
 // Judges every peer in the same way (docs/guides/permissions.md): whether it gets a session, whether
-// messages that others bring from it count, and whether it may stay. All callers use `judgePeer` of
+// messages that others bring from it count, and whether it may stay. All callers use `authorizePeer` of
 // guard. This file gathers the facts for it.
 
 import type { Clock, Result } from '@myelin/base'
 import type { Expulsion } from '@myelin/fabric'
 import {
+  authorizePeer,
   blockOf,
   type Gate,
   type Grant,
   type Guard,
-  type Judgement,
-  judgePeer,
+  type PeerDecision,
   type PeerFacts,
   type Refused,
   type SecurityLog,
@@ -127,13 +127,13 @@ export class PeerAuthorizer {
   }
 
   /** Judges an agent by what is known of it, for messages that others bring from it. */
-  of(agent: AgentId): Judgement {
-    return this.#kept.of(agent).judgement
+  of(agent: AgentId): PeerDecision {
+    return this.#kept.of(agent).decision
   }
 
   /** The same for a report. The agent has asked for nothing, so a refusal is not logged. */
-  preview(agent: AgentId): Judgement {
-    return this.isHeld ? unconfirmed : this.#previews.of(agent).judgement
+  preview(agent: AgentId): PeerDecision {
+    return this.isHeld ? unconfirmed : this.#previews.of(agent).decision
   }
 
   /**
@@ -149,7 +149,7 @@ export class PeerAuthorizer {
   /** Mail also leaves for an agent whose certificate has lapsed, so its roles still have to limit it. */
   gateOfRecipient(agent: AgentId): Gate | undefined {
     if (this.of(agent).isAdmitted) return this.gateOf(agent)
-    const named = judgePeer(namedFacts(this.#factsOfAbsent(agent), true))
+    const named = authorizePeer(namedFacts(this.#factsOfAbsent(agent), true))
     return named.isAdmitted ? this.#parts.guard.gate(agent, named) : undefined
   }
 
@@ -157,13 +157,13 @@ export class PeerAuthorizer {
     return isUnshown(this.of(agent))
   }
 
-  /** Explains the judgement on an agent and one message type, step by step. `from` is the multiaddr of its connection. */
+  /** Explains the decision on an agent and one message type, step by step. `from` is the multiaddr of its connection. */
   explain(agent: AgentId, type: string, from?: string): PeerExplanation {
     const facts = this.#factsOfAbsent(agent)
     const decided = () =>
       from === undefined ? this.of(agent) : this.#authorizeAt(from, agent, facts)
-    const judgement = this.isHeld ? unconfirmed : decided()
-    return explainPeer(this.#parts.guard, { agent, type, facts, judgement, from })
+    const decision = this.isHeld ? unconfirmed : decided()
+    return explainPeer(this.#parts.guard, { agent, type, facts, decision, from })
   }
 
   /** Judges an agent whose certificate another protocol has just verified. */
@@ -171,7 +171,7 @@ export class PeerAuthorizer {
     agent: AgentId,
     { postQuantumKey, ...certificate }: ShownCertificate,
     remoteAddress = '',
-  ): Judgement {
+  ): PeerDecision {
     const { audit } = this.#parts
     if (this.#parts.isHeld()) return unconfirmed
     const shown = { state: 'valid', ...certificate } as const
@@ -187,7 +187,7 @@ export class PeerAuthorizer {
   }
 
   /** Judges an anonymous visitor. Its credential stands for a certificate without attestation. */
-  async visitor(agent: AgentId, grant: Grant & ShownCertificate): Promise<Judgement> {
+  async visitor(agent: AgentId, grant: Grant & ShownCertificate): Promise<PeerDecision> {
     if (this.#parts.isHeld()) return unconfirmed
     const { roles, capabilities, expiresMs } = grant
     const certificate = { state: 'valid', capabilities, expiresMs } as const
@@ -264,7 +264,7 @@ export class PeerAuthorizer {
   /** Returns what an absent agent may do, as a lender of rights, or undefined if the agent would be refused. */
   grantOf(agent: AgentId): Grant | undefined {
     if (this.#parts.isHeld()) return undefined
-    const decision = judgePeer(this.#factsOfAbsent(agent, false))
+    const decision = authorizePeer(this.#factsOfAbsent(agent, false))
     return decision.isAdmitted ? decision : undefined
   }
 
@@ -287,7 +287,7 @@ export class PeerAuthorizer {
     if (!this.#parts.guard.mayStay(agent, remoteAddress))
       return { code: 'SESSION_NOT_TRUSTED', reason: 'not admitted any more' }
     const shown = { agent, record: peer, credentials, isPresent: true }
-    const decision = judgePeer(factsOf(this.#parts, shown))
+    const decision = authorizePeer(factsOf(this.#parts, shown))
     if (!decision.isAdmitted) {
       this.#record(agent, decision, remoteAddress)
       return expulsionOf(decision)
@@ -319,14 +319,14 @@ export class PeerAuthorizer {
   }
 
   /** Decides on an agent that no session has shown. */
-  #judge(peer: AgentId, facts: PeerFacts, remoteAddress = '', logging = {}): Judgement {
+  #judge(peer: AgentId, facts: PeerFacts, remoteAddress = '', logging = {}): PeerDecision {
     const { guard, recordOf } = this.#parts
     const who = { peer, name: recordOf(peer)?.name ?? '', remoteAddress, isInitiator: false }
-    return judgePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }, logging))
+    return authorizePeer(facts, (grant) => guard.admits({ ...who, ...rightsOf(grant) }, logging))
   }
 
   /** The same for one with a connection, whose network counts too. */
-  #authorizeAt(remoteAddress: string, agent: AgentId, facts: PeerFacts): Judgement {
+  #authorizeAt(remoteAddress: string, agent: AgentId, facts: PeerFacts): PeerDecision {
     const isDenied = remoteAddress !== '' && !this.#parts.guard.mayStay(agent, remoteAddress)
     const block = facts.block ?? (isDenied ? 'network_denied' : undefined)
     return this.#judge(agent, { ...facts, block }, remoteAddress)
@@ -361,7 +361,7 @@ export class PeerAuthorizer {
     const invited = ticket?.ok ? ticket.value : undefined
     const shown = { agent, record: peer, credentials, invited, isPresent: true }
     const facts = { ...factsOf(this.#parts, shown), tokenFault: faultOf(ticket) ?? faultOf(lent) }
-    const decision = judgePeer(facts, (grant) =>
+    const decision = authorizePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
     if (candidate.isProofPending) return this.#answer(candidate, decision)
@@ -381,7 +381,7 @@ export class PeerAuthorizer {
     return pinning === undefined ? answer : Promise.all([answer, pinning]).then(([one]) => one)
   }
 
-  #answer({ peer, remoteAddress }: Candidate, decision: Judgement): Admission {
+  #answer({ peer, remoteAddress }: Candidate, decision: PeerDecision): Admission {
     if (decision.isAdmitted) return decision
     this.#record(peer.agent, decision, remoteAddress)
     return refusalOf(decision)

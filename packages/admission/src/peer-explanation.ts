@@ -1,11 +1,11 @@
-// Explains why a peer may or may not send a message type: the steps of the judgement in their
+// Explains why a peer may or may not send a message type: the steps of the decision in their
 // order, as text for people.
 
 import {
+  type AdmissionStep,
+  admissionSteps,
   type Guard,
-  type Judgement,
-  type JudgementStep,
-  judgementSteps,
+  type PeerDecision,
   type PeerFacts,
   type Standing,
   type Voucher,
@@ -13,7 +13,7 @@ import {
 import { type AgentId, capabilityNames } from '@myelin/identity'
 
 export interface ExplainedStep {
-  readonly step: JudgementStep
+  readonly step: AdmissionStep
   /** `open` means that an earlier step has refused. */
   readonly outcome: 'passed' | 'refused' | 'open'
   readonly reason: string
@@ -30,33 +30,33 @@ export interface ExplainedFacts {
   readonly agent: AgentId
   readonly type: string
   readonly facts: PeerFacts
-  readonly judgement: Judgement
-  /** The address that the judgement has considered. */
+  readonly decision: PeerDecision
+  /** The address that the decision has considered. */
   readonly from?: string | undefined
 }
 
 export function explainPeer(
   guard: Pick<Guard, 'explain' | 'permits' | 'rules'>,
-  { agent, type, facts, judgement, from }: ExplainedFacts,
+  { agent, type, facts, decision, from }: ExplainedFacts,
 ): PeerExplanation {
-  const passed = (step: JudgementStep, standing?: Standing): ExplainedStep => {
+  const passed = (step: AdmissionStep, standing?: Standing): ExplainedStep => {
     const reason = step === 'block' ? blockWords(guard, from) : wordsOf(step, facts, standing)
     return { step, outcome: 'passed', reason }
   }
-  if (!judgement.isAdmitted) {
-    const last = judgementSteps.indexOf(judgement.step)
-    const steps = judgementSteps.map((step, i): ExplainedStep => {
+  if (!decision.isAdmitted) {
+    const last = admissionSteps.indexOf(decision.step)
+    const steps = admissionSteps.map((step, i): ExplainedStep => {
       if (i > last) return { step, outcome: 'open', reason: '' }
-      if (i === last) return { step, outcome: 'refused', reason: judgement.reason }
+      if (i === last) return { step, outcome: 'refused', reason: decision.reason }
       return passed(step)
     })
     return { agent, type, isAllowed: false, steps }
   }
-  const isAllowed = guard.permits(agent, judgement, type)
-  const steps = judgementSteps.map((step): ExplainedStep => {
-    if (step === 'role') return byRole(guard, judgement, type)
-    if (step === 'loan') return byLoan(guard, judgement, type, isAllowed)
-    return passed(step, judgement)
+  const isAllowed = guard.permits(agent, decision, type)
+  const steps = admissionSteps.map((step): ExplainedStep => {
+    if (step === 'role') return byRole(guard, decision, type)
+    if (step === 'loan') return byLoan(guard, decision, type, isAllowed)
+    return passed(step, decision)
   })
   return { agent, type, isAllowed, steps }
 }
@@ -104,7 +104,7 @@ export const vouchers: Readonly<Record<Voucher, string>> = {
   guest: 'This agent is open to all who know its dark name',
 }
 
-function wordsOf(step: JudgementStep, facts: PeerFacts, standing?: Standing): string {
+function wordsOf(step: AdmissionStep, facts: PeerFacts, standing?: Standing): string {
   const { certificate } = facts
   if (step === 'identity')
     return 'It has proved its key. The name that it gives itself does not count.'

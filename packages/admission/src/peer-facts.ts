@@ -1,8 +1,8 @@
-// Collects what an agent knows of a peer, as the basis of a judgement: blocks, trust, mesh passes,
+// Collects what an agent knows of a peer, as the basis of a decision: blocks, trust, mesh passes,
 // certificates and loans.
 
 import type { Clock } from '@myelin/base'
-import type { CertificateFinding, Guard, Judgement, PeerFacts, Voucher } from '@myelin/guard'
+import type { CertificateFinding, Guard, PeerDecision, PeerFacts, Voucher } from '@myelin/guard'
 import { allows, blockOf, isLapse } from '@myelin/guard'
 import type { KnownCertificates } from '@myelin/home'
 import {
@@ -237,7 +237,7 @@ export function laterCertificate(
 }
 
 /** Whether a peer is refused only because it has not shown its certificate or its key yet. */
-export function isUnshown(decision: Judgement): boolean {
+export function isUnshown(decision: PeerDecision): boolean {
   if (decision.isAdmitted) return false
   return ['certificate_missing', ...unshownKeyFaults].includes(decision.reason)
 }

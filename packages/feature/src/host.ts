@@ -2,7 +2,7 @@
 
 import type { Clock, Logger, Metrics, Random, Store } from '@myelin/base'
 import type { Fabric, Handler } from '@myelin/fabric'
-import type { Gate, Guard, Judgement } from '@myelin/guard'
+import type { Gate, Guard, PeerDecision } from '@myelin/guard'
 import type { AgentId, AgentKeys, ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import type { HealthLine } from './duties.ts'
@@ -23,7 +23,7 @@ export interface FeatureHome {
 
 /** Decides on agents that have no session, as when others bring their messages. */
 export interface FeatureJudge {
-  of(agent: AgentId): Judgement
+  of(agent: AgentId): PeerDecision
   /** Undefined if the agent would get no session. */
   gateOf(agent: AgentId): Gate | undefined
   /** Whether the agent is blocked, or its certificate revoked. */

@@ -11,17 +11,17 @@ export { explainPolicy } from './explanation.ts'
 export { Gate, type Verdict } from './gate.ts'
 export { blockOf, Guard, type GuardOptions } from './guard.ts'
 export {
+  type AdmissionStep,
+  admissionSteps,
+  authorizePeer,
   type CertificateFinding,
   isLapse,
-  type Judgement,
-  type JudgementStep,
-  judgementSteps,
-  judgePeer,
+  type PeerDecision,
   type PeerFacts,
   type Refused,
   type Standing,
   type Voucher,
-} from './judgement.ts'
+} from './peer-decision.ts'
 export { defaultPolicy } from './policy/default-policy.ts'
 export { NetworkList, networkOf, networkProblem, parseNetwork } from './policy/network-list.ts'
 export { allows, checkPolicy, type Policy, type RoleRules } from './policy/policy.ts'

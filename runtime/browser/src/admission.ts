@@ -1,11 +1,11 @@
-// Decides on peers like every other agent, with `judgePeer` of guard. What a page knows of them is
+// Decides on peers like every other agent, with `authorizePeer` of guard. What a page knows of them is
 // its trust store: it checks no certificates.
 
 import {
+  authorizePeer,
   type Gate,
   type Guard,
-  type Judgement,
-  judgePeer,
+  type PeerDecision,
   type PeerFacts,
   type SecurityLog,
 } from '@myelin/guard'
@@ -27,14 +27,14 @@ export class PeerAuthorizer {
   }
 
   admit({ peer: { agent }, remoteAddress: detail }: Candidate): Admission {
-    const judgement = this.of(agent)
-    if (judgement.isAdmitted) return judgement
-    const { reason } = judgement
+    const decision = this.of(agent)
+    if (decision.isAdmitted) return decision
+    const { reason } = decision
     this.#parts.log.record({ kind: 'peer-refused', severity: 'warning', agent, reason, detail })
     return { isAdmitted: false, code: 'SESSION_NOT_TRUSTED' }
   }
 
-  of(agent: AgentId): Judgement {
+  of(agent: AgentId): PeerDecision {
     const { self, trust, guard } = this.#parts
     const entry = trust.get(agent)
     const facts: PeerFacts = {
@@ -45,12 +45,12 @@ export class PeerAuthorizer {
       certifiedRoles: [],
       hasLoan: guard.hasAccess(agent),
     }
-    return judgePeer(facts)
+    return authorizePeer(facts)
   }
 
   /** The gate for mail that comes by way of others. */
   gateOf(agent: AgentId): Gate | undefined {
-    const judgement = this.of(agent)
-    return judgement.isAdmitted ? this.#parts.guard.gate(agent, judgement) : undefined
+    const decision = this.of(agent)
+    return decision.isAdmitted ? this.#parts.guard.gate(agent, decision) : undefined
   }
 }

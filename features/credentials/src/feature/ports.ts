@@ -2,7 +2,7 @@
 
 import type { AnswerOf, DeliveryOptions, PayloadOf, PeerTarget, Received } from '@myelin/fabric'
 import type { HostOf } from '@myelin/feature'
-import type { Judgement } from '@myelin/guard'
+import type { PeerDecision } from '@myelin/guard'
 import type { AgentId, CapabilityName } from '@myelin/identity'
 import type { RequestOptions, SessionEnvironment, SessionStream } from '@myelin/session'
 import type { HttpRules } from '@myelin/transport/http'
@@ -21,7 +21,7 @@ export interface CredentialCore {
       readonly capabilities: number
       readonly expiresMs: number
     },
-  ): Promise<Judgement>
+  ): Promise<PeerDecision>
   readonly configuration: {
     readonly session: { readonly postQuantumPeers: string }
     readonly crypto?: { readonly isFips: boolean }

@@ -137,11 +137,11 @@ export class Visitor implements SessionHandlers {
     if (leftMs <= 0) return temporary.dayOver
     const { agent } = session.peer
     const grant = { roles: settings.credentials.roles, capabilities: shown, expiresMs }
-    const judgement = await core.judgeVisitor(agent, grant)
-    if (!judgement.isAdmitted) return refusals[judgement.reason] ?? 'its policy denies it'
+    const decision = await core.judgeVisitor(agent, grant)
+    if (!decision.isAdmitted) return refusals[decision.reason] ?? 'its policy denies it'
     if (!session.isOpen || !enter(this, session)) return temporary.full
     this.shown = shown
-    this.#gate = guard.gate(agent, judgement)
+    this.#gate = guard.gate(agent, decision)
     this.#timer.cancel()
     this.#timer = clock.setTimer(leftMs, () => {
       void session.close('SESSION_GOING_AWAY', 'the time of the visit is over')

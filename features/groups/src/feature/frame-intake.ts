@@ -28,8 +28,8 @@ export function handleFrames(
   /** Since when the frames of a sender wait for its certificate. */
   const lapsedMs = new Map<AgentId, number>()
   const awaitsCertificate = (from: AgentId): boolean => {
-    const judgement = judge.of(from)
-    if (judgement.isAdmitted || !isLapse(judgement.reason)) {
+    const decision = judge.of(from)
+    if (decision.isAdmitted || !isLapse(decision.reason)) {
       lapsedMs.delete(from)
       return false
     }

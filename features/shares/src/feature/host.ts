@@ -1,7 +1,7 @@
 // What shares need of their agent, and their settings.
 
 import { group, type HostOf, texts } from '@myelin/feature'
-import type { Judgement } from '@myelin/guard'
+import type { PeerDecision } from '@myelin/guard'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { AgentId } from '@myelin/identity'
 import type { HttpRules } from '@myelin/transport/http'
@@ -26,7 +26,7 @@ export interface SharesCore {
   /** Undefined if the agent keeps no audit log. */
   readonly audit: { record(record: AuditRecord): Promise<void> } | undefined
   /** As `judge.of` and `judge.awaitsSession`, but it logs no refusal. */
-  previewPeer(peer: AgentId): { readonly judgement: Judgement; readonly awaitsSession: boolean }
+  previewPeer(peer: AgentId): { readonly decision: PeerDecision; readonly awaitsSession: boolean }
   /** They include those that only a certificate admits. */
   rememberedPeers(): readonly AgentId[]
 }

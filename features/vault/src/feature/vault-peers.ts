@@ -22,8 +22,8 @@ export class VaultPeers {
 
   isAnonymous(peer: AgentId): boolean {
     if (this.#hasRoles(peer)) return false
-    const judgement = this.#access.judge.of(peer)
-    return judgement.isAdmitted && (judgement.by === 'guest' || judgement.by === 'name')
+    const decision = this.#access.judge.of(peer)
+    return decision.isAdmitted && (decision.by === 'guest' || decision.by === 'name')
   }
 
   /** Whether the peer was removed, or its certificate revoked. A block that ends does not count. */

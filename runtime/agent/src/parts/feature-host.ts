@@ -130,8 +130,8 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     },
     wouldAdmit: (peer: AgentId) => access.judge.grantOf(peer) !== undefined,
     previewPeer: (peer: AgentId) => {
-      const judgement = access.judge.preview(peer)
-      return { judgement, awaitsSession: isUnshown(judgement) }
+      const decision = access.judge.preview(peer)
+      return { decision, awaitsSession: isUnshown(decision) }
     },
     rememberedPeers: () => state.memory.list().map((one) => one.agent),
     rememberedAddresses: (peer: AgentId) => state.memory.get(peer)?.addresses ?? [],

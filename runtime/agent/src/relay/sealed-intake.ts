@@ -1,6 +1,6 @@
 import type { Clock } from '@myelin/base'
 import { judgeOf } from '@myelin/fabric'
-import { isLapse, type Judgement } from '@myelin/guard'
+import { isLapse, type PeerDecision } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
 import { type MailStore, type SealedIntakeFault, takeSealedMail, unwrapMail } from '@myelin/mail'
 import type { RunningMesh } from '@myelin/mesh'
@@ -70,7 +70,7 @@ export async function learnCertificate(
 }
 
 /** Whether a certificate or a key that becomes known can reverse a refusal. */
-function isUnproved(decision: Judgement): boolean {
+function isUnproved(decision: PeerDecision): boolean {
   return !decision.isAdmitted && (decision.step === 'certificate' || isLapse(decision.reason))
 }
 

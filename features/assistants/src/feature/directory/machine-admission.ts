@@ -1,6 +1,6 @@
-// What the judgement on a peer means for its assistants.
+// What the decision on a peer means for its assistants.
 
-import { isLapse, type Judgement } from '@myelin/guard'
+import { isLapse, type PeerDecision } from '@myelin/guard'
 
 /**
  * `unknown` is also a member of the mesh that has not shown its pass since this agent started.
@@ -9,12 +9,12 @@ import { isLapse, type Judgement } from '@myelin/guard'
  */
 export type MachineAdmission = 'admitted' | 'lapsed' | 'unknown' | 'shut-out'
 
-export function admissionOf(judgement: Judgement): MachineAdmission {
-  if (judgement.isAdmitted)
-    return judgement.by === 'name' || judgement.by === 'guest' ? 'shut-out' : 'admitted'
+export function admissionOf(decision: PeerDecision): MachineAdmission {
+  if (decision.isAdmitted)
+    return decision.by === 'name' || decision.by === 'guest' ? 'shut-out' : 'admitted'
   // Such a block ends by itself, and nothing passes while it lasts.
-  if (judgement.reason === 'blocked') return 'admitted'
-  if (isLapse(judgement.reason)) return 'lapsed'
-  const isUnknown = judgement.step === 'trust' || judgement.reason === 'certificate_missing'
+  if (decision.reason === 'blocked') return 'admitted'
+  if (isLapse(decision.reason)) return 'lapsed'
+  const isUnknown = decision.step === 'trust' || decision.reason === 'certificate_missing'
   return isUnknown ? 'unknown' : 'shut-out'
 }

@@ -3,7 +3,7 @@
 
 import { type Clock, describeError, type Logger, type Random, type Tracer } from '@myelin/base'
 import type { Agent, Fabric } from '@myelin/fabric'
-import type { Guard, Judgement } from '@myelin/guard'
+import type { Guard, PeerDecision } from '@myelin/guard'
 import { type AgentId, type EnvelopeSigner, parseAgentId, publicKeyOf } from '@myelin/identity'
 import type { Assistant } from '../../assistant.ts'
 import { checkNewcomer } from '../../calls.ts'
@@ -43,7 +43,7 @@ export interface LocalMachineParts extends Pick<MachineLeasesParts, 'cluster'> {
   readonly logger: Logger
   readonly tracer: Tracer
   readonly access: {
-    readonly judge: { of(agent: AgentId): Judgement }
+    readonly judge: { of(agent: AgentId): PeerDecision }
     readonly guard: Pick<Guard, 'watch'>
   }
   isPresent(agent: AgentId): boolean

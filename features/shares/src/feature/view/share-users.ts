@@ -60,11 +60,11 @@ function candidateOf(host: ViewHost, id: AgentId): Candidate {
   const known = { id, name: host.nameOf(id), isConnected: session !== undefined }
   // A session ends as soon as its peer is blocked or its certificate is revoked.
   if (session !== undefined) return { ...known, roles: session.roles, grant: session }
-  const { judgement, awaitsSession } = host.core.previewPeer(id)
-  if (judgement.isAdmitted) return { ...known, roles: judgement.roles, grant: judgement }
+  const { decision, awaitsSession } = host.core.previewPeer(id)
+  if (decision.isAdmitted) return { ...known, roles: decision.roles, grant: decision }
   const roles = host.home.trust.get(id)?.roles ?? []
   const obstacle = awaitsSession
     ? 'it has yet to show its certificate or key'
-    : `this agent refuses it: ${judgement.reason.replaceAll('_', ' ')}`
+    : `this agent refuses it: ${decision.reason.replaceAll('_', ' ')}`
   return { ...known, roles, grant: undefined, obstacle, awaitsSession }
 }

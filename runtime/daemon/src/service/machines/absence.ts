@@ -3,7 +3,7 @@
 import { isUnshown } from '@myelin/admission'
 import { type Failure, isStop } from '@myelin/agent'
 import type { Tone } from '@myelin/feature'
-import type { Judgement, RecordedEvent, Restraint } from '@myelin/guard'
+import type { PeerDecision, RecordedEvent, Restraint } from '@myelin/guard'
 import { bestOf, type KnownMachine } from '../../control/known-machines.ts'
 
 export interface MachineState {
@@ -17,7 +17,7 @@ export interface MachineState {
 }
 
 export interface AbsenceFacts extends KnownMachine {
-  readonly judgement: Judgement
+  readonly decision: PeerDecision
   readonly restraint: Restraint | undefined
   /** The latest handshake in which this agent has refused it. */
   readonly refusal: RecordedEvent | undefined
@@ -55,14 +55,14 @@ function ended({
 }
 
 function ownRefusal(facts: AbsenceFacts): MachineState | undefined {
-  const { judgement, restraint, refusal, contact } = facts
+  const { decision, restraint, refusal, contact } = facts
   if (restraint?.kind === 'block')
     return { state: 'Blocked', tone: 'bad', reason: `This agent blocks it: ${restraint.reason}` }
   // A certificate that was refused is not stored, so only the log knows what was wrong with it.
   const isRecent = refusal !== undefined && refusal.atMs >= (contact.endedMs ?? 0)
-  const stands = !judgement.isAdmitted || refusal?.kind.startsWith('certificate-')
+  const stands = !decision.isAdmitted || refusal?.kind.startsWith('certificate-')
   const logged = isRecent && stands ? refusal.reason : undefined
-  const code = judgement.isAdmitted || isUnshown(judgement) ? logged : judgement.reason
+  const code = decision.isAdmitted || isUnshown(decision) ? logged : decision.reason
   if (code === undefined) return undefined
   if (code === 'certificate_expired')
     return { state: 'Expired', tone: 'bad', reason: 'Its certificate has expired.' }

@@ -48,14 +48,14 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
       const state = machine.isSilent ? silent : connected
       return { ...machine, ...state, roles: session.roles, path, isBlocked }
     }
-    const judgement = judge.preview(id)
+    const decision = judge.preview(id)
     const isKept = fabric.isKept(id)
     const contact = { ...machine.contact, retryMs: isKept ? machine.contact.retryMs : undefined }
     const hasSaidEnd = memory.get(id)?.endedMs !== undefined
     const absence = absenceOf({
       ...machine,
       contact,
-      judgement,
+      decision,
       restraint: guard.restraints.get(id),
       refusal: refusalOf.get(id),
       hasShownPass: fabric.known(id)?.record?.pass !== undefined,
@@ -66,7 +66,7 @@ export function machineReports(agent: NodeAgent): MachineReport[] {
         !/manual|configuration/.test(trust.get(id)?.source ?? '') &&
         memory.get(id)?.isJoined !== true,
     })
-    const roles = judgement.isAdmitted ? judgement.roles : []
+    const roles = decision.isAdmitted ? decision.roles : []
     const reason = plainReason(absence.reason ?? '', nameOf)
     return { ...machine, ...absence, contact, reason, roles, isBlocked }
   })

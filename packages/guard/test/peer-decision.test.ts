@@ -1,8 +1,8 @@
-// The judgement on a peer, step by step. What it must say follows from docs/guides/permissions.md.
+// The decision on a peer, step by step. What it must say follows from docs/guides/permissions.md.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { judgementSteps, judgePeer, type PeerFacts } from '@myelin/guard'
+import { admissionSteps, authorizePeer, type PeerFacts } from '@myelin/guard'
 import * as fc from 'fast-check'
 
 const valid = { state: 'valid', capabilities: 0x02, expiresMs: 1000 } as const
@@ -17,10 +17,10 @@ const nothing: PeerFacts = {
 const byHand = { by: 'manual', roles: ['member'] } as const
 
 function said(facts: Partial<PeerFacts>, engine?: () => boolean): string {
-  const judgement = judgePeer({ ...nothing, ...facts }, engine)
-  return judgement.isAdmitted
-    ? `${judgement.by}: ${judgement.roles}`
-    : `${judgement.step}: ${judgement.reason}`
+  const decision = authorizePeer({ ...nothing, ...facts }, engine)
+  return decision.isAdmitted
+    ? `${decision.by}: ${decision.roles}`
+    : `${decision.step}: ${decision.reason}`
 }
 
 test('one reason is enough to be let in, and each says in which roles', () => {
@@ -48,9 +48,9 @@ test('each step can refuse an agent that all later ones would let in', () => {
 })
 
 test('a certificate is the most that its holder may do, whatever lets it in', () => {
-  const judgement = judgePeer({ ...nothing, trusted: byHand, certificate: valid })
-  assert.ok(judgement.isAdmitted)
-  assert.deepEqual([judgement.capabilities, judgement.expiresMs], [0x02, 1000])
+  const decision = authorizePeer({ ...nothing, trusted: byHand, certificate: valid })
+  assert.ok(decision.isAdmitted)
+  assert.deepEqual([decision.capabilities, decision.expiresMs], [0x02, 1000])
 })
 
 test('the policy engine is asked for nobody who is refused anyway', () => {
@@ -82,8 +82,8 @@ test('a fact that speaks against a peer never lets it in', async () => {
     hasLoan: fc.boolean(),
   })
   const order = (one: PeerFacts) => {
-    const judgement = judgePeer(one)
-    return judgement.isAdmitted ? judgementSteps.length : judgementSteps.indexOf(judgement.step)
+    const decision = authorizePeer(one)
+    return decision.isAdmitted ? admissionSteps.length : admissionSteps.indexOf(decision.step)
   }
   await fc.assert(
     fc.property(facts, (one) => {

@@ -8,7 +8,7 @@ import type { CapabilityMask } from '@myelin/identity'
 import type { Grant } from './rulebook.ts'
 
 /** The steps in their order. The first refusal ends the decision. */
-export const judgementSteps = [
+export const admissionSteps = [
   'identity',
   'block',
   'trust',
@@ -18,8 +18,8 @@ export const judgementSteps = [
   'loan',
 ] as const
 
-/** One of `judgementSteps`. */
-export type JudgementStep = (typeof judgementSteps)[number]
+/** One of `admissionSteps`. */
+export type AdmissionStep = (typeof admissionSteps)[number]
 
 /** Why a peer is trusted: an entry in the trust store, or something that the peer has shown. */
 export type Voucher =
@@ -85,13 +85,13 @@ export interface Standing extends Grant {
 /** A refused peer with the reason. */
 export interface Refused {
   readonly isAdmitted: false
-  readonly step: JudgementStep
+  readonly step: AdmissionStep
   /** A code such as `not_trusted` or `certificate_revoked`. */
   readonly reason: string
 }
 
 /** The decision about a peer. */
-export type Judgement = Standing | Refused
+export type PeerDecision = Standing | Refused
 
 const lapses: ReadonlySet<string> = new Set([
   'certificate_expired',
@@ -114,7 +114,7 @@ export function isLapse(reason: string): boolean {
 }
 
 /** `engine` makes the final decision. It is not called for peers that are refused anyway. */
-export function judgePeer(facts: PeerFacts, engine?: (grant: Grant) => boolean): Judgement {
+export function authorizePeer(facts: PeerFacts, engine?: (grant: Grant) => boolean): PeerDecision {
   const { isSelf, block, tokenFault, certificate } = facts
   if (isSelf) return refused('identity', 'own_key')
   if (block !== undefined) return refused('block', block)
@@ -144,6 +144,6 @@ function voucherOf({ trusted, certificate, certifiedRoles, hasLoan }: PeerFacts)
   return hasLoan ? ({ by: 'loan', roles: [] } as const) : undefined
 }
 
-function refused(step: JudgementStep, reason: string): Refused {
+function refused(step: AdmissionStep, reason: string): Refused {
   return { isAdmitted: false, step, reason }
 }
