@@ -33,7 +33,7 @@ function visiting() {
       clock,
       logger: silentLogger,
       settings: { credentials: { visitMs: 600_000, roles: [] } },
-      core: { judgeVisitor: async () => ({ isAdmitted: true }) },
+      core: { authorizeVisitor: async () => ({ isAdmitted: true }) },
       fabric: { types: new Map(), receive: note('handled'), receiveStream: note('handled') },
       guard: {
         required: (type: string) => Number(type.at(-1)),

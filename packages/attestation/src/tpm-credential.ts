@@ -55,7 +55,7 @@ export function challengeTpm(
   policy: EvidencePolicy,
   { secret, random }: { readonly secret: Uint8Array; readonly random: Random },
 ): TpmChallenge | EvidenceRefusal {
-  const refusal = judgeEndorsement(endorsement, policy)
+  const refusal = verifyEndorsement(endorsement, policy)
   if (refusal !== undefined) return refusal
   const reader = new ByteReader(endorsement.attestationKey)
   const area = reader.bytes16()
@@ -83,7 +83,7 @@ export function challengeTpm(
 
 const spki = { type: 'spki', format: 'der' } as const
 
-function judgeEndorsement(
+function verifyEndorsement(
   { endorsementKey, certificates }: Endorsement,
   policy: EvidencePolicy,
 ): EvidenceRefusal | undefined {

@@ -63,7 +63,7 @@ export async function verifyEvidence(
     return refuse('evidence_expired', 'the time of the policy is not a number')
   const verdict = await read(evidence, policy)
   if (!verdict.ok) return verdict
-  const otherKind = judgeKind(verdict.value.kind, policy)
+  const otherKind = verifyKind(verdict.value.kind, policy)
   if (otherKind !== undefined) return otherKind
   if (evidence.eventLog !== undefined && verdict.value.kind !== 'tpm')
     return refuse(
@@ -78,7 +78,7 @@ export async function verifyEvidence(
  * Keys and roots are trusted for one kind. The attestation key of a TPM also signs a token of Arm
  * with any measurement, and a key below the root of Android a document of Nitro.
  */
-function judgeKind(found: EvidenceKind, policy: EvidencePolicy): EvidenceRefusal | undefined {
+function verifyKind(found: EvidenceKind, policy: EvidencePolicy): EvidenceRefusal | undefined {
   const { keys = [], roots = [], kind = keys.length > 0 ? 'tpm' : undefined } = policy
   if (kind === undefined && roots.length > 0)
     return refuse('evidence_kind', 'name the kind of evidence for which the root is trusted')

@@ -115,7 +115,7 @@ export async function takeMail(
     else {
       for (const [index, trace] of message.traces ?? [])
         mailbox.traces.keep(batch.value.mails[index], trace)
-      const receipts = await mailbox.take(batch.value, judgeOf(link.gate), again)
+      const receipts = await mailbox.take(batch.value, mailAuthorizerOf(link.gate), again)
       message.reply(receipts, mailReceiptsTypeName)
     }
   } catch {
@@ -145,7 +145,7 @@ const reasons: Readonly<Record<FailureCode, ReceiptReason>> = {
 }
 
 /** Lets the guard judge each mail when it arrives, like any other message. */
-export function judgeOf(gate: Pick<Gate, 'incoming'>): MailAuthorizer {
+export function mailAuthorizerOf(gate: Pick<Gate, 'incoming'>): MailAuthorizer {
   return (type, bytes) => {
     const verdict = gate.incoming(type, bytes)
     return verdict === 'allowed' ? 'none' : reasons[failureOfVerdict[verdict]]

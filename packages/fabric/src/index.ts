@@ -53,7 +53,7 @@ export {
   tunnelTransportName,
 } from '@myelin/connections'
 export type { Agent } from './agent.ts'
-export { judgeOf } from './agent-mail.ts'
+export { mailAuthorizerOf } from './agent-mail.ts'
 export {
   fetchFromRelays,
   handOverBy,

@@ -86,7 +86,7 @@ class RelayWorld extends MailWorld {
       keys: this.#keys.get(to)?.keys as MailKeys,
       clock: this.clock,
       mailbox: to.mailbox,
-      judgeOf: () => (this.areStrangers ? undefined : () => this.verdict),
+      authorizerOf: () => (this.areStrangers ? undefined : () => this.verdict),
     })
     this.faults.push(taken.ok ? undefined : taken.fault)
     return taken.ok ? undefined : taken.fault

@@ -100,7 +100,7 @@ export const pathCertificatesMax = 12
 /** Issuers that are tried in one search for a path. */
 export const pathStepsMax = 256
 /** How many steps count for a complete path that was checked and is not valid. */
-export const pathJudgementSteps = 32
+export const pathValidationSteps = 32
 /** Comparisons of a name with a name constraint in one path. */
 export const nameComparisonsMax = 65_536
 /** Validation results that are remembered. */

@@ -22,7 +22,7 @@ import { encodeOcspResponse, type OcspStatus } from '../src/x509/issuing/ocsp-re
 import { encodeRevocationList } from '../src/x509/issuing/revocation-list-encoder.ts'
 import { encodeSigned, signatureIdentifier } from '../src/x509/issuing/signature-encoder.ts'
 import { CertificateVerifier, type VerifyOptions } from '../src/x509/path/certificate-verifier.ts'
-import { decodeOcspResponse, judgeOcspResponse } from '../src/x509/revocation/ocsp-response.ts'
+import { decodeOcspResponse, verifyOcspResponse } from '../src/x509/revocation/ocsp-response.ts'
 import type { RevocationMode } from '../src/x509/revocation/revocation-check.ts'
 import { decodeRevocationList } from '../src/x509/revocation/revocation-list.ts'
 import {
@@ -374,7 +374,7 @@ test('an answer counts from the issuer or whom it delegated, in its time, to its
     assert.ok(response.ok)
     const [certificate, issuer] = [leaf.certificate, region.certificate]
     const algorithms = { rsaBitsMin: 2048, curveBitsMin: 256, digests: ['sha256'] as const }
-    const result = judgeOcspResponse(response.value, {
+    const result = verifyOcspResponse(response.value, {
       certificate,
       issuer,
       nowMs: now,

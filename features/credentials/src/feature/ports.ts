@@ -14,7 +14,7 @@ export interface CredentialCore {
   /** Whether the post-quantum key of an agent is known here. */
   isPinned(agent: AgentId): boolean
   /** Decides on a visitor whose proof is valid, and records its admission. */
-  judgeVisitor(
+  authorizeVisitor(
     agent: AgentId,
     grant: {
       readonly roles: readonly string[]

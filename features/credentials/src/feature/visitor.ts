@@ -137,7 +137,7 @@ export class Visitor implements SessionHandlers {
     if (leftMs <= 0) return temporary.dayOver
     const { agent } = session.peer
     const grant = { roles: settings.credentials.roles, capabilities: shown, expiresMs }
-    const decision = await core.judgeVisitor(agent, grant)
+    const decision = await core.authorizeVisitor(agent, grant)
     if (!decision.isAdmitted) return refusals[decision.reason] ?? 'its policy denies it'
     if (!session.isOpen || !enter(this, session)) return temporary.full
     this.shown = shown

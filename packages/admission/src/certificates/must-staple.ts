@@ -7,8 +7,8 @@ import {
   decodeCertificate,
   decodeOcspResponse,
   decodePem,
-  judgeOcspResponse,
   modernAlgorithms,
+  verifyOcspResponse,
 } from '@myelin/identity/x509'
 import type { TlsVerifier } from '@myelin/transport'
 
@@ -41,7 +41,10 @@ export function stapleVerifier(
       .some((issuer) => {
         if (response?.ok !== true) return false
         const query = { certificate, issuer, nowMs: clock.wallMs(), skewMs }
-        const answer = judgeOcspResponse(response.value, { ...query, algorithms: modernAlgorithms })
+        const answer = verifyOcspResponse(response.value, {
+          ...query,
+          algorithms: modernAlgorithms,
+        })
         return answer.ok && answer.value.status === 'good'
       })
     if (isGood) return undefined

@@ -99,10 +99,10 @@ export function decodeTrustBundle(
     : []
   let known = trusted
   for (const one of earlier) {
-    const step = judgeBundle({ ...(one as object) }, known)
+    const step = verifyBundle({ ...(one as object) }, known)
     if (step.ok) known = step.value
   }
-  return judgeBundle(outer, known)
+  return verifyBundle(outer, known)
 }
 
 /** Adds those of the earlier bundles, given in order, that were the last ones of a distrusted root. */
@@ -124,7 +124,7 @@ export function withHandovers(
     : `${JSON.stringify({ ...parseFields(text), earlier }, null, 2)}\n`
 }
 
-function judgeBundle(
+function verifyBundle(
   outer: Readonly<Record<string, unknown>> | undefined,
   trusted: TrustBundleCheck,
 ): Result<TrustBundle, TrustBundleFault> {

@@ -118,8 +118,8 @@ export {
 } from './revocation/ocsp-request.ts'
 export {
   decodeOcspResponse,
-  judgeOcspResponse,
   type OcspResponse,
+  verifyOcspResponse,
 } from './revocation/ocsp-response.ts'
 export type { RevocationMode } from './revocation/revocation-check.ts'
 export {

@@ -27,7 +27,7 @@ export interface SealedIntakeParts {
    * Returns the permissions for mail of an agent that may not be connected; undefined for an
    * unknown agent. `isAnswer` means that the mail contains only receipts.
    */
-  judgeOf(from: AgentId, isAnswer: boolean): MailAuthorizer | undefined
+  authorizerOf(from: AgentId, isAnswer: boolean): MailAuthorizer | undefined
 }
 
 /** Why encrypted mail was not accepted. */
@@ -49,7 +49,7 @@ export type SealedIntakeFault =
  */
 export async function takeSealedMail(
   sealed: Uint8Array,
-  { self, keys, clock, mailbox, judgeOf }: SealedIntakeParts,
+  { self, keys, clock, mailbox, authorizerOf }: SealedIntakeParts,
 ): Promise<Result<AgentId, SealedIntakeFault>> {
   const options = { self: publicKeyOf(self), keys, nowMs: clock.wallMs() }
   const opened = openSealedMail(sealed, options)
@@ -61,7 +61,7 @@ export async function takeSealedMail(
   const from = agentIdOf(opened.value.from)
   if (batch.value.from !== from || batch.value.to !== self) return err('mail_addresses')
   const isAnswer = batch.value.mails.every((mail) => mail.type === mailReceiptsTypeName)
-  const authorizer = judgeOf(from, isAnswer)
+  const authorizer = authorizerOf(from, isAnswer)
   if (authorizer === undefined) return err('mail_stranger')
   const receipts = await mailbox.take(batch.value, authorizer)
   const answers = openReceipts(receipts)

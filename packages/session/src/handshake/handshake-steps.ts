@@ -119,17 +119,17 @@ export function openMessage(noise: HandshakeState, bytes: Uint8Array): Uint8Arra
   )
 }
 
-export interface Judged {
+export interface VerifiedHello {
   readonly hello: Hello
   readonly agreement: Agreement
 }
 
 /** The responder's checks of a hello, before it derives any further key. */
-export function judgeHello(
+export function verifyHello(
   { timestampWindowMs, nonces, abilities }: HandshakeContext,
   payload: Uint8Array,
   nowMs: number,
-): Judged | FailedStep {
+): VerifiedHello | FailedStep {
   const decoded = decodeHello(payload)
   if (!decoded.ok) return failed('SESSION_HANDSHAKE_MALFORMED', decoded.fault)
   const hello = decoded.value
@@ -144,7 +144,7 @@ export function judgeHello(
 }
 
 /** The initiator's checks of an accept, apart from the peer record. */
-export function judgeAccept(
+export function verifyAccept(
   { timestampWindowMs, abilities }: HandshakeContext,
   accept: Accept,
   nowMs: number,

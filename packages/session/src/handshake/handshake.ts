@@ -56,12 +56,12 @@ import {
   type HandshakeContext,
   type HandshakeStep,
   isRecordValid,
-  type Judged,
-  judgeAccept,
-  judgeHello,
   openMessage,
   outcomeOf,
   prologue,
+  type VerifiedHello,
+  verifyAccept,
+  verifyHello,
 } from './handshake-steps.ts'
 import { type OwnBinding, proofOffer, unprovedOf } from './proof-parts.ts'
 import {
@@ -160,7 +160,7 @@ export class AwaitingAccept {
     const decoded = decodeAccept(opened)
     if (!decoded.ok) return failed('SESSION_HANDSHAKE_MALFORMED', decoded.fault)
     const accept = decoded.value
-    const agreement = judgeAccept(context, accept, nowMs)
+    const agreement = verifyAccept(context, accept, nowMs)
     if ('kind' in agreement) return agreement
     const peer = checkPeer(context, accept.record, this.#noise, nowMs)
     if (typeof peer === 'string') return failed(peer)
@@ -274,9 +274,13 @@ export class AwaitingHello {
 
   dispose(): void {}
 
-  #judge(noise: HandshakeState, bytes: Uint8Array, nowMs: number): Judged | HandshakeStep<never> {
+  #judge(
+    noise: HandshakeState,
+    bytes: Uint8Array,
+    nowMs: number,
+  ): VerifiedHello | HandshakeStep<never> {
     const opened = openMessage(noise, bytes)
-    return opened instanceof Uint8Array ? judgeHello(this.#context, opened, nowMs) : opened
+    return opened instanceof Uint8Array ? verifyHello(this.#context, opened, nowMs) : opened
   }
 }
 

@@ -36,12 +36,12 @@ import {
   type HandshakeContext,
   type HandshakeStep,
   isRecordValid,
-  judgeAccept,
-  judgeHello,
   openMessage,
   outcomeOf,
   prologue,
   shownBy,
+  verifyAccept,
+  verifyHello,
 } from './handshake-steps.ts'
 import { confirmationOf, ticketIdBytes } from './resumption-secret.ts'
 import type { Ticket } from './resumptions.ts'
@@ -151,7 +151,7 @@ export class AwaitingResumption<Next> {
     const accept = decoded.value
     if (accept.record.length > 0 || accept.certificates.length > 0 || accept.binding)
       return failed('SESSION_HANDSHAKE_MALFORMED', 'a record, which the ticket stands for')
-    const agreement = judgeAccept(context, accept, nowMs)
+    const agreement = verifyAccept(context, accept, nowMs)
     if ('kind' in agreement) return agreement
     if (!isRecordValid(peer, context, nowMs)) return failed('SESSION_PEER_RECORD_EXPIRED')
     const { hello, early } = this.#sent
@@ -205,7 +205,7 @@ export function answerResumption<Next>(
     noise[Symbol.dispose]()
     return failed('SESSION_HANDSHAKE_MALFORMED', parts.fault)
   }
-  const judged = judgeHello(context, parts.value.hello, nowMs)
+  const judged = verifyHello(context, parts.value.hello, nowMs)
   if ('kind' in judged) {
     noise[Symbol.dispose]()
     return judged

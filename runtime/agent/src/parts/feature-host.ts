@@ -138,7 +138,7 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     admitsNamed: (peer: AgentId) => access.judge.admitsNamed(peer),
     past: access.judge.past,
     checkAnonymousPath: anonymousPathCheck({ ...state, guard: access.guard }),
-    judgeVisitor: access.judge.visitor.bind(access.judge),
+    authorizeVisitor: access.judge.visitor.bind(access.judge),
     isPinned: (peer: AgentId) => access.judge.postQuantum.pins.get(peer) !== undefined,
     openTlsFiles: async () => {
       const choice = { settings: configuration.tls, hasIdentity: false, hasAuthorities: false }

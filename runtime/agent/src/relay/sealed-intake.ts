@@ -1,5 +1,5 @@
 import type { Clock } from '@myelin/base'
-import { judgeOf } from '@myelin/fabric'
+import { mailAuthorizerOf } from '@myelin/fabric'
 import { isLapse, type PeerDecision } from '@myelin/guard'
 import { type AgentId, type MailKeys, publicKeyOf } from '@myelin/identity'
 import { type MailStore, type SealedIntakeFault, takeSealedMail, unwrapMail } from '@myelin/mail'
@@ -167,11 +167,11 @@ export async function take(
       keys,
       clock,
       mailbox,
-      judgeOf: (from, isAnswer) => {
+      authorizerOf: (from, isAnswer) => {
         const gate = gateOf(from, isAnswer, isLast)
         // A receipt that took another path would show whose mail it was.
         if (gate !== undefined && isMixed) mailbox.answerBy(from, 'mix')
-        return gate && judgeOf(gate)
+        return gate && mailAuthorizerOf(gate)
       },
     })
   let taken = await attempt(false)

@@ -34,10 +34,10 @@ import {
 import {
   type CertificateFault,
   digestOf,
-  judgeChain,
   keyDigest,
   type Trust,
   type VerifiedCertificate,
+  validateChain,
 } from './chain-judge.ts'
 
 /** The settings of a verifier. */
@@ -143,7 +143,7 @@ export class CertificateVerifier {
     const isCurrent = kept?.epoch === this.#epoch && nowMs >= kept.fromMs && nowMs < kept.untilMs
     if (kept !== undefined && isCurrent) return ok(kept.verified)
     const { generation } = this.#trust.lists
-    const result = judgeChain(this.#trust, { chain, purpose, staples, nowMs, lacksLists })
+    const result = validateChain(this.#trust, { chain, purpose, staples, nowMs, lacksLists })
     if (!result.ok) return result
     const { verified, freshUntilMs } = result.value
     const untilMs = Math.min(verified.expiresMs, freshUntilMs, nowMs + verifiedCertificateMs)
@@ -167,7 +167,7 @@ export class CertificateVerifier {
     checkOptions('verifyExpired', options, { lacksLists: is.callback })
     const { lacksLists } = options
     const terms = { chain, purpose: 'session', staples: [], mayHaveExpired: true } as const
-    const result = judgeChain(this.#trust, { ...terms, nowMs: this.#clock.wallMs(), lacksLists })
+    const result = validateChain(this.#trust, { ...terms, nowMs: this.#clock.wallMs(), lacksLists })
     if (!result.ok) return result
     for (const authority of result.value.verified.path.slice(1, -1)) this.#meet(authority)
     return ok(result.value.verified)

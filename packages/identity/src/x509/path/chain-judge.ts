@@ -94,7 +94,7 @@ export interface Judgement {
   readonly freshUntilMs: number
 }
 
-export function judgeChain(
+export function validateChain(
   trust: Trust,
   { chain, purpose, staples, nowMs, lacksLists, mayHaveExpired }: Case,
 ): Result<Judgement, CertificateFault> {

@@ -4,7 +4,7 @@
 
 import { equalBytes, err, ok, type Result } from '@myelin/base'
 import { extensionOids } from '../../der/oids.ts'
-import { pathCertificatesMax, pathJudgementSteps, pathStepsMax } from '../../limits.ts'
+import { pathCertificatesMax, pathStepsMax, pathValidationSteps } from '../../limits.ts'
 import type { AlgorithmPolicy } from '../certificate/algorithm-policy.ts'
 import type { Certificate } from '../certificate/certificate.ts'
 import { checkIssued, checkPublicKey, type SignatureFault } from '../certificate/signature-check.ts'
@@ -115,7 +115,7 @@ class PathSearch<Fault extends string> {
       const fault = judge(whole)
       if (fault === undefined) return whole
       this.#pathFault ??= fault
-      this.#steps += pathJudgementSteps
+      this.#steps += pathValidationSteps
     }
     if (path.length + 1 >= pathCertificatesMax) return undefined
     for (const issuer of likeliestFirst(last, this.#bySubject.get(last.issuer.key))) {

@@ -149,7 +149,7 @@ function readSingle(reader: DerReader): OcspSingle {
   return { certificate, status: status ?? 'unknown', thisUpdateMs, nextUpdateMs }
 }
 
-/** What `judgeOcspResponse` checks. */
+/** What `verifyOcspResponse` checks. */
 export interface OcspQuery {
   readonly certificate: Certificate
   readonly issuer: Certificate
@@ -173,7 +173,7 @@ export interface OcspQuery {
  * Returns the status of the certificate, if its issuer has signed the response and it is valid now
  * (§3.2).
  */
-export function judgeOcspResponse(
+export function verifyOcspResponse(
   response: OcspResponse,
   query: OcspQuery,
 ): Result<OcspSingle, OcspFault> {

@@ -4,7 +4,7 @@
 import { ocspCertificatesMax } from '../../limits.ts'
 import type { Certificate } from '../certificate/certificate.ts'
 import { clockSkewMs, signerChecksMax } from '../limits.ts'
-import { decodeOcspResponse, judgeOcspResponse, type OcspResponse } from './ocsp-response.ts'
+import { decodeOcspResponse, type OcspResponse, verifyOcspResponse } from './ocsp-response.ts'
 import type { ListRules, RevocationLists, RevocationStatus } from './revocation-lists.ts'
 
 /**
@@ -117,7 +117,7 @@ export class RevocationCheck {
       const isRevoked = (responder: Certificate) =>
         this.#listed(responder, path.slice(index + 1)).status === 'revoked'
       const query = { certificate, issuer, nowMs, skewMs: clockSkewMs, algorithms, isRevoked }
-      const answer = judgeOcspResponse(response, query)
+      const answer = verifyOcspResponse(response, query)
       if (!answer.ok) continue
       const { status, nextUpdateMs: untilMs = nowMs } = answer.value
       if (status === 'revoked') return { status, untilMs }
