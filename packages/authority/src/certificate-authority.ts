@@ -161,8 +161,8 @@ export class CertificateAuthority implements Disposable {
    */
   requireConfirmed(): void {
     if (!this.#isHeld()) return
-    const mend = `repeat them with "myelin ca revoke", then run: ${restoreConfirmation(this.#folder)}`
-    const message = `this authority was restored, and lacks the revocations since its backup; ${mend}`
+    const hint = `repeat them with "myelin ca revoke", then run: ${restoreConfirmation(this.#folder)}`
+    const message = `this authority was restored, and lacks the revocations since its backup; ${hint}`
     throw new AuthorityError('AUTHORITY_STORE', message, { kind: 'usage' })
   }
 

@@ -45,8 +45,8 @@ function withFile<Value>(path: string, read: (file: number) => Value): Value {
     using stack = new DisposableStack()
     return read(stack.adopt(openSync(path, 'r'), closeSync))
   } catch (cause) {
-    const mend = failures[(cause as NodeJS.ErrnoException).code ?? ''] ?? 'check its name'
-    throw new CliError('CLI_INPUT', `cannot read ${path}; ${mend}`, { cause })
+    const hint = failures[(cause as NodeJS.ErrnoException).code ?? ''] ?? 'check its name'
+    throw new CliError('CLI_INPUT', `cannot read ${path}; ${hint}`, { cause })
   }
 }
 

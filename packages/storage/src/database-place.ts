@@ -46,8 +46,8 @@ export class DatabasePlace {
     const found = inodeOf(this.#path)
     if (found === file && inodeOf(`${this.#path}-wal`) === log) return
     if (found !== '' && found !== file) {
-      const mend = 'move that file away to continue, or restart to use it'
-      throw new Error(`there is another file at ${this.#path}; ${mend}`)
+      const hint = 'move that file away to continue, or restart to use it'
+      throw new Error(`there is another file at ${this.#path}; ${hint}`)
     }
     const copy = `${this.#path}.tmp`
     rmSync(copy, { force: true })

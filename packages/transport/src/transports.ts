@@ -14,8 +14,8 @@ export function transports(list: readonly StreamTransport[]): StreamTransport {
     if (!parsed.ok) throw unreadableAddress(address, parsed.fault)
     const names = list.map((transport) => transport.name).join(', ') || 'none'
     const isLibp2p = parsed.value.kind === 'libp2p'
-    const mend = isLibp2p ? 'set libp2p.isOn' : `add one that does (present: ${names})`
-    const message = `no transport here handles ${address}; ${mend}`
+    const hint = isLibp2p ? 'set libp2p.isOn' : `add one that does (present: ${names})`
+    const message = `no transport here handles ${address}; ${hint}`
     throw new TransportError('TRANSPORT_ADDRESS', message, { kind: 'usage' })
   }
   return {

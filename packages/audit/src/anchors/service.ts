@@ -41,8 +41,8 @@ export async function ask(request: ServiceRequest): Promise<Uint8Array | undefin
   })
   if (status === 404) return undefined
   if (status !== 200 && status !== 201) {
-    const mend = post ? 'check the address' : 'name the address at which its tiles are served'
-    throw anchorError(`${service}_refused`, `${url.host} answered with status ${status}; ${mend}`)
+    const hint = post ? 'check the address' : 'name the address at which its tiles are served'
+    throw anchorError(`${service}_refused`, `${url.host} answered with status ${status}; ${hint}`)
   }
   if (body === undefined)
     throw anchorError(`${service}_oversize`, `${url.host} sent more than ${bytesMax} bytes`)

@@ -236,10 +236,10 @@ async function parentOf(
   }
   const key = await issuers.keyOf(issuer.label)
   if (key !== undefined) return { issuer, key }
-  const mend = 'sign the request of "myelin ca intermediate --request" where it is'
+  const hint = 'sign the request of "myelin ca intermediate --request" where it is'
   throw new AuthorityError(
     'AUTHORITY_KEY',
-    `the key of ${issuer.label} is not available; ${mend}`,
+    `the key of ${issuer.label} is not available; ${hint}`,
     {
       kind: 'usage',
     },

@@ -102,10 +102,10 @@ export function requireProgram(program: string, { PATH = '/usr/bin:/bin' }: Envi
     endings.map((ending) => resolve(folder, program + ending)),
   )
   if (paths.some(isProgram)) return
-  const mend = /\s/.test(program)
+  const hint = /\s/.test(program)
     ? `for a line of the shell, write: -- sh -c 'LINE'`
     : 'check its name, its mode and PATH'
-  throw new CliError('CLI_INPUT', `there is no program "${printable(program)}" to run; ${mend}`)
+  throw new CliError('CLI_INPUT', `there is no program "${printable(program)}" to run; ${hint}`)
 }
 
 function isProgram(path: string): boolean {

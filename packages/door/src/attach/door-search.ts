@@ -44,8 +44,8 @@ export async function searchDoor(options: AttachOptions): Promise<Greeted> {
       (named && (await greetAt(named, signal))) ||
       (socket === undefined && (await askCommand(options, Math.min(leftMs, commandWaitMsMax))))
     if (typeof found === 'object') return found
-    const mend = 'start it with "myelin up", and the socket with "myelin door --socket"'
-    if (leftMs === 0) throw absent(found || `no agent listens at ${named}; ${mend}`)
+    const hint = 'start it with "myelin up", and the socket with "myelin door --socket"'
+    if (leftMs === 0) throw absent(found || `no agent listens at ${named}; ${hint}`)
     await sleep(clock, searchPauseMs, signal)
   }
 }
@@ -99,8 +99,8 @@ async function askCommand(
     const { stdout, stderr, message } = cause as Error & { stdout?: string; stderr?: string }
     const error = stdout?.startsWith('{') ? JSON.parse(stdout).error : undefined
     if (error?.code === 'CLI_HOME' || error?.code === 'NODE_DAEMON_ABSENT') return error.message
-    const mend = 'put myelin on the PATH, or name it in MYELIN_COMMAND'
-    const reason = error?.message ?? `${stderr?.trim() || message}; ${mend}`
+    const hint = 'put myelin on the PATH, or name it in MYELIN_COMMAND'
+    const reason = error?.message ?? `${stderr?.trim() || message}; ${hint}`
     throw new NodeError('NODE_CONFIGURATION', `"myelin door --find" has failed: ${reason}`, {
       cause,
       kind: 'usage',

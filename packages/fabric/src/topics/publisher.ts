@@ -394,8 +394,8 @@ function unheard(topic: string, reason: string | undefined): FabricError {
     reason === undefined
       ? 'no connected peer subscribes to it, or none has given this agent the role publisher'
       : `no subscriber received it: ${reason}`
-  const mend = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
+  const hint = "await the subscription's `ready` first, or publish with ifUnheard: 'ignore'"
   const problem = `"${topic}": ${why}`
   const details = { reason: 'not_delivered', data: { problem } }
-  return new FabricError('FABRIC_NO_SUBSCRIBER', `${problem}; ${mend}`, details)
+  return new FabricError('FABRIC_NO_SUBSCRIBER', `${problem}; ${hint}`, details)
 }

@@ -218,11 +218,11 @@ export class AuditLog implements AsyncDisposable {
 
   /** Returns the error for all further calls. */
   #refuse(cause: unknown): GuardError {
-    const mend =
+    const hint =
       this.#store.reopen === undefined
         ? 'correct this and open the log again'
         : 'correct this, and the log continues by itself'
-    const text = `the audit log has stopped: ${describeError(cause)}; ${mend}`
+    const text = `the audit log has stopped: ${describeError(cause)}; ${hint}`
     const reason = new GuardError('GUARD_AUDIT_STOPPED', text, { kind: 'recoverable', cause })
     const isNews = this.#stopped?.message !== text
     this.#stopped = reason

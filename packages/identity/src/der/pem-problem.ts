@@ -36,8 +36,8 @@ export function pemProblem(text: string, question: PemQuestion): string {
   )
   const found = labels.filter((one) => one === label).length
   if (found > blocksMax) {
-    const mend = blocksMax === 1 ? 'put each into its own file' : `at most ${blocksMax} are allowed`
-    return `contains ${found} ${noun}s; ${mend}`
+    const hint = blocksMax === 1 ? 'put each into its own file' : `at most ${blocksMax} are allowed`
+    return `contains ${found} ${noun}s; ${hint}`
   }
   if (found > 0) return `contains a damaged ${noun}; copy it completely`
   const [other] = labels

@@ -64,15 +64,15 @@ export class Cryptoki {
       )
     const ffi = loadNodeFfi()
     if (ffi === undefined) {
-      const mend = 'use Node.js 26.1 or newer, without --no-experimental-ffi'
-      throw unavailable(`this process has no node:ffi, which PKCS#11 needs; ${mend}`)
+      const hint = 'use Node.js 26.1 or newer, without --no-experimental-ffi'
+      throw unavailable(`this process has no node:ffi, which PKCS#11 needs; ${hint}`)
     }
     try {
       return new Cryptoki(ffi, openModule(ffi, path))
     } catch (cause) {
       const reason = isError(cause) ? cause.message : String(cause)
-      const mend = 'check its path, and that its package is installed (Debian: softhsm2, opensc)'
-      throw unavailable(`the PKCS#11 module ${path} cannot be used (${reason}); ${mend}`, cause)
+      const hint = 'check its path, and that its package is installed (Debian: softhsm2, opensc)'
+      throw unavailable(`the PKCS#11 module ${path} cannot be used (${reason}); ${hint}`, cause)
     }
   }
 

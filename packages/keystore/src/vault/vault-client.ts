@@ -208,15 +208,15 @@ function dataOf(
   const reason = said === '' ? `status ${status}` : said.replaceAll(/\s+/g, ' ').slice(0, 300)
   const what = `${method} ${path} was refused (${reason})`
   if (status === 403) {
-    const mend = 'use a token whose policy allows this path'
-    throw new KeystoreError('KEYSTORE_LOGIN', `${what}; ${mend}`, { kind: 'usage' })
+    const hint = 'use a token whose policy allows this path'
+    throw new KeystoreError('KEYSTORE_LOGIN', `${what}; ${hint}`, { kind: 'usage' })
   }
   if (worthRetrying.includes(status)) {
-    const mend = 'unseal the server or wait until it is ready'
-    throw new KeystoreError('KEYSTORE_PLACE', `${what}; ${mend}`, { kind: 'recoverable' })
+    const hint = 'unseal the server or wait until it is ready'
+    throw new KeystoreError('KEYSTORE_PLACE', `${what}; ${hint}`, { kind: 'recoverable' })
   }
-  const mend = 'see the manual of the transit engine'
-  throw new KeystoreError('KEYSTORE_REFUSED', `${what}; ${mend}`, { kind: 'usage' })
+  const hint = 'see the manual of the transit engine'
+  throw new KeystoreError('KEYSTORE_REFUSED', `${what}; ${hint}`, { kind: 'usage' })
 }
 
 function isUnreachable(error: unknown): boolean {
@@ -232,9 +232,9 @@ function isUntrusted({ cause }: KeystoreError): boolean {
 function unreachable({ origin }: URL, cause: HttpError): KeystoreError {
   const reason = cause.proxyReason ?? cause.code ?? cause.message
   const error = new KeystoreError('KEYSTORE_PLACE', '', { cause })
-  const mend = isUntrusted(error)
+  const hint = isUntrusted(error)
     ? 'set caFile to the authority of its certificate'
     : 'start it or check its address'
-  const message = `cannot reach the server ${origin} (${reason}); ${mend}`
+  const message = `cannot reach the server ${origin} (${reason}); ${hint}`
   return new KeystoreError('KEYSTORE_PLACE', message, { cause, kind: 'recoverable' })
 }

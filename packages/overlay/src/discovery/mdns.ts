@@ -195,8 +195,8 @@ class Speaker implements AsyncDisposable {
       this.#links.size > 0
         ? "the agent's own packets do not arrive"
         : [...this.#failed.values()].join('; ')
-    const mend = 'add peers with --peer or discovery.bootstrap'
-    this.#host.state(`multicast does not work (${reason || 'no interface'}); ${mend}`)
+    const hint = 'add peers with --peer or discovery.bootstrap'
+    this.#host.state(`multicast does not work (${reason || 'no interface'}); ${hint}`)
   }
 
   #announce(ttlSeconds?: number): void {

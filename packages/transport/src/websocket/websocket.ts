@@ -154,12 +154,12 @@ function open(socket: Socket, opening: Opening): Promise<ByteStream> {
       if (systemCode(cause) !== undefined) return undefined
       // biome-ignore lint/plugin: the text is that of the package ws
       const status = /: (\d{3})$/.exec(cause.message)?.[1] ?? ''
-      const mend = ['502', '503', '504'].includes(status)
+      const hint = ['502', '503', '504'].includes(status)
         ? 'check that the agent behind the web server runs'
         : status === '403'
           ? 'ask its owner to admit your network'
           : 'check the address and the path'
-      const reason = `no WebSocket could be opened at ${path} (${cause.message}); ${mend}`
+      const reason = `no WebSocket could be opened at ${path} (${cause.message}); ${hint}`
       return handshakeError(what, reason, cause)
     },
   })

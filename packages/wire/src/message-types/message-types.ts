@@ -128,15 +128,15 @@ export class MessageTypes {
   #add(type: MessageType, idMin: number): void {
     const { name, id } = type
     if (!isMessageTypeName(name)) {
-      const mend = `use kebab-case, at most ${messageTypeNameBytesMax} bytes`
+      const hint = `use kebab-case, at most ${messageTypeNameBytesMax} bytes`
       throw new WireError(
         'WIRE_TYPE_INVALID',
-        `"${name}" is not a valid name for a message type; ${mend}`,
+        `"${name}" is not a valid name for a message type; ${hint}`,
       )
     }
     if (id !== undefined && !(Number.isInteger(id) && id >= idMin && id <= messageTypeIdMax)) {
-      const mend = `use ${idMin} to ${messageTypeIdMax}, or none`
-      throw new WireError('WIRE_TYPE_INVALID', `${id} cannot be the id of "${name}"; ${mend}`)
+      const hint = `use ${idMin} to ${messageTypeIdMax}, or none`
+      throw new WireError('WIRE_TYPE_INVALID', `${id} cannot be the id of "${name}"; ${hint}`)
     }
     if (internalTypes.has(name)) {
       throw new WireError(
@@ -149,17 +149,17 @@ export class MessageTypes {
     if (this.#byName.has(name) && isFeatureType(this, name))
       throw new WireError('WIRE_TYPE_DUPLICATE', featureTypeProblem(name))
     if (this.#byName.has(name) || (id !== undefined && this.#byId.has(id))) {
-      const mend = 'unregister the other type, or use another name and id'
+      const hint = 'unregister the other type, or use another name and id'
       throw new WireError(
         'WIRE_TYPE_DUPLICATE',
-        `"${name}" or its id is already registered; ${mend}`,
+        `"${name}" or its id is already registered; ${hint}`,
       )
     }
     if (this.#byName.size >= this.#typesMax) {
-      const mend = 'unregister types that are not needed, or raise typesMax'
+      const hint = 'unregister types that are not needed, or raise typesMax'
       throw new WireError(
         'WIRE_TYPES_FULL',
-        `${this.#typesMax} types are registered, which is the maximum; ${mend}`,
+        `${this.#typesMax} types are registered, which is the maximum; ${hint}`,
       )
     }
     this.#byName.set(name, type)
