@@ -12,12 +12,12 @@ import { python } from '@myelin/fixtures/samples/python'
 import type { JobStatus } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 
+const example = join(import.meta.dirname, '../../../examples/research-agent')
+
 /** Each call waits for a file, which has the status of its answer. */
 const gatedModel = `import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
-import * as model from '../../../examples/research-agent/stand-in.ts'
-
-const example = join(import.meta.dirname, '../../../examples/research-agent')
+import * as model from './stand-in.ts'
 
 export async function complete(prompt) {
   while (!existsSync('permit')) await setTimeout(20)
