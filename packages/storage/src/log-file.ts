@@ -74,7 +74,9 @@ export class LogFile {
   }
 
   #mayReuse(): boolean {
-    return this.#checkpoint !== undefined && this.#isReusable && this.#bytes >= limits.logReusedBytesMin
+    return (
+      this.#checkpoint !== undefined && this.#isReusable && this.#bytes >= limits.logReusedBytesMin
+    )
   }
 
   /**
