@@ -23,7 +23,7 @@ const isStartFile = /^\.\/(?:start-|runtime\.js-)/
 export async function layScripts(folder: string, version: string): Promise<Imports> {
   // With the version in its name, a program that outlives an upgrade gets no second loader.
   const loader = `script-loader-${version}`
-  const modules = new Map(
+  const modules = new Map<string, string>(
     readdirSync(folder)
       .filter((file) => file.endsWith('.mjs'))
       .map((file) => [`./${file}`, readFileSync(join(folder, file), 'utf8')] as const),

@@ -49,7 +49,7 @@ async function scene(options: Parameters<typeof party>[1] = {}): Promise<Scene> 
 /** Alice opens a channel; both ends have proved each other's address. */
 async function opened({ world, alice, bob, connection }: Scene) {
   const accepted = Promise.withResolvers<Channel>()
-  bob.handle('data', (channel) => accepted.resolve(channel))
+  bob.handle('data', (channel) => accepted.resolve(channel as Channel))
   const opening = alice.datagrams.open(connection.link(alice), 'data')
   await world.clock.advance(1_000)
   const [near, far] = await Promise.all([opening, accepted.promise])
@@ -328,7 +328,7 @@ test('the guard decides on the type, both when a channel is opened and for each 
   await asked
   await world.clock.advance(5_000)
   const accepted = Promise.withResolvers<Channel>()
-  bob.handle('status-update', (channel) => accepted.resolve(channel))
+  bob.handle('status-update', (channel) => accepted.resolve(channel as Channel))
   const opening = alice.datagrams.open(connection.link(alice), 'status-update')
   await world.clock.advance(100)
   const [near, far] = await Promise.all([opening, accepted.promise])

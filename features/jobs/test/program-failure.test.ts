@@ -14,7 +14,7 @@ test('a failure has the stack of its program, and never that of the agent', asyn
     ] as const) {
       const run = new ProgramRun(
         {} as RunningJob,
-        { isReplay: false, replay: assert.fail },
+        { isReplay: false, replay: assert.fail, giveBack: assert.fail },
         { hasStepsVersion: true, sendNews: assert.fail, failing: () => {} },
       )
       void run.finish({ run: 1, error, isFinal }, undefined)
@@ -27,7 +27,7 @@ test('a call that an abort has overtaken does not act, and leaves no unhandled r
   const save = () => Promise.reject(new Error(`save ${++saves}`))
   const run = new ProgramRun(
     { save } as never,
-    { isReplay: false, replay: assert.fail },
+    { isReplay: false, replay: assert.fail, giveBack: assert.fail },
     {} as never,
   )
   const saving = run.save(undefined)
