@@ -21,6 +21,7 @@ const programMsMax = 60_000
 /** The oldest files beyond this number are deleted. An installation has about 20. */
 const filesMax = 200
 const writableByOthers = 0o022
+const passableByOthers = 0o011
 const sticky = 0o1000
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -102,14 +103,17 @@ function privateFolder(environment: Environment): string | undefined {
 
 /** Whether only this user and root can write a folder, or replace it or one above it. */
 function isPrivate(folder: string): boolean {
-  for (let path = folder; ; path = dirname(path)) {
+  const paths = [folder]
+  for (let path = folder; path !== dirname(path); path = dirname(path)) paths.unshift(dirname(path))
+  let isReachable = true
+  return paths.every((path) => {
     const info = fs.lstatSync(path)
-    const isClosed = (info.mode & writableByOthers) === 0
     const keepsEntries = path !== folder && (info.mode & sticky) !== 0
-    if (!info.isDirectory() || !(isOwn(info) || info.uid === 0)) return false
-    if (!isClosed && !keepsEntries) return false
-    if (path === dirname(path)) return true
-  }
+    // Many systems let the group write new folders, but let no other user through `~/.cache`.
+    isReachable &&= (info.mode & passableByOthers) !== 0
+    const isOpen = isReachable && (info.mode & writableByOthers) !== 0 && !keepsEntries
+    return info.isDirectory() && (isOwn(info) || info.uid === 0) && !isOpen
+  })
 }
 
 function isOwn({ uid }: Stats): boolean {

@@ -52,6 +52,7 @@ test('a script that was replaced by one of the same length runs as it is now', {
 
 test('code that another user could have written or moved there is not read', { skip }, (t) => {
   const { run, home, folder, file } = scene(t)
+  for (let path = folder; path !== dirname(home); path = dirname(path)) fs.chmodSync(path, 0o755)
   for (const path of [file, folder, dirname(folder), home]) {
     const { mode } = fs.statSync(path)
     for (const bit of [0o020, 0o002]) {
@@ -64,6 +65,14 @@ test('code that another user could have written or moved there is not read', { s
   fs.renameSync(file, join(home, 'elsewhere'))
   fs.symlinkSync(join(home, 'elsewhere'), file)
   assert.equal(run().isCached, false)
+})
+
+test('a folder that the group may write does no harm behind one that it cannot pass', {
+  skip,
+}, (t) => {
+  const { run, folder } = scene(t)
+  fs.chmodSync(dirname(folder), 0o775)
+  assert.equal(run().isCached, true)
 })
 
 test('the folders and files of another user are neither read nor added to', {
