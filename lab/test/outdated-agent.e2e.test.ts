@@ -79,7 +79,10 @@ test('an agent of 0.3.0 is refused with a message that names the upgrade', {
 
   await t.test('by programs and commands, apart from status and down', async () => {
     await assert.rejects(attachAgent({ home }), /before 0\.4\.0; upgrade it, and start it again/)
-    assert.match(await run(current, 'peers'), /CLI_RUNNING: .*0\.3\.0; to upgrade it, stop it with/)
+    assert.match(
+      await run(current, 'peers'),
+      /earlier release of Myelin; to upgrade it, stop it with/,
+    )
     assert.match(await run(current, 'status'), /version +0\.3\.0; this command is/)
     assert.match(await run(current, 'down'), /stopped old/)
     await exited

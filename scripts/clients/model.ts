@@ -67,8 +67,7 @@ function serviceOf(service: string, declarations: MethodDeclarations): Service {
   const offered = Object.entries(declarations).filter(
     ([, one]) => one.caller !== undefined && !one.isInternal,
   )
-  const methods = offered.map(([key, { describes, caller, params, result, yields }]): Method => {
-    const name = key.replace(/^door\//, '')
+  const methods = offered.map(([name, { describes, caller, params, result, yields }]): Method => {
     const returned = yields ?? (isHidden(result) ? undefined : result)
     return {
       name,

@@ -4,7 +4,8 @@
 import type { BuiltInFeature, PartsOf } from '@myelin/agent/features'
 import { ownVersion } from '@myelin/base'
 import type { AgentCalls, AgentChoice, CommandHost, MethodTypes } from '@myelin/command'
-import { controlSocket, userFolder } from '@myelin/daemon/control/socket-path'
+import { callAgent, homeSocket, openCall } from '@myelin/daemon/control/call'
+import { userFolder } from '@myelin/home'
 import type { AgentSettings } from './agent/agent-home.ts'
 
 export type CliHost = CommandHost & PartsOf<BuiltInFeature, 'commandHost'>
@@ -43,23 +44,15 @@ export function cliHost(environment: Readonly<Record<string, string | undefined>
     agentHttpRules: async (agent) =>
       (await import('@myelin/agent/dial-check')).httpRules(Reflect.get(agent, 'configuration')),
     userFolder,
-    controlSocket,
+    homeSocket,
     homeOf: async (options) => (await settingsOf(options)).home,
-    socketOf: async (options) => controlSocket((await settingsOf(options)).home),
     callsOf: async (agent) =>
       (await (await import('./agent/agent-control.ts')).ownControl(agent as never)) as never,
     isAgentHome: async (home) => (await import('@myelin/node')).isAgentHome(home),
-    connectAgent: async (home) => {
-      const { refusingOutdated } = await import('./agent/outdated-daemon.ts')
-      const control = await (await import('@myelin/daemon/control')).connectControl(home)
-      return refusingOutdated(control, home) as never
-    },
-    callAgent: async (home, method, params) =>
-      (await import('@myelin/daemon/control/call')).callAgent(
-        home,
-        method as never,
-        params as never,
-      ),
+    connectAgent: async (home) =>
+      (await (await import('@myelin/daemon/control')).connectControl(home)) as never,
+    callAgent: callAgent as never,
+    openCall,
     stopAgent: async (home) =>
       (await import('./running/stop-agent.ts')).stopAgent(home, new AbortController().signal),
     version: async () => ownVersion(),

@@ -263,7 +263,7 @@ test('up ends in order at SIGTERM and at SIGINT, and tells its peers', {
     assert.equal(stopped.agent, alice.id)
     const gone = JSON.parse(await second.line(/"event":"peer-disconnected"/))
     assert.deepEqual([gone.agent, gone.code], [alice.id, 'SESSION_GOING_AWAY'])
-    assert.ok(!readdirSync(alice.path('.myelin')).includes('control.sock'))
+    assert.ok(!readdirSync(alice.path('.myelin')).includes('door.sock'))
     // The daemon comes back, and its peer finds it without being told.
     const { running: again } = await alice.up(...socket)
     await using _again = again

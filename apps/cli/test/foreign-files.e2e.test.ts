@@ -101,6 +101,6 @@ async function plantSocket(home: string) {
     socket.destroy()
   })
   const planted = { callers: 0, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() }
-  await once(server.listen(join(home, 'control.sock')), 'listening')
+  await once(server.listen(join(home, 'door.sock')), 'listening')
   return planted
 }

@@ -121,7 +121,7 @@ test('the program of a property list gets the secrets that the list does not hol
   const worker = spawn(program, words, { cwd: root, env: variables, stdio: 'ignore' })
   const exit = once(worker, 'exit')
   try {
-    await eventually(() => existsSync(join(root, '.myelin/control.sock')))
+    await eventually(() => existsSync(join(root, '.myelin/door.sock')))
     assert.equal(run('job submit q --wait').stdout.trim(), 'w7Kq2xVb\na:w7Kq2xVb@127.0.0.1:9')
   } finally {
     worker.kill()

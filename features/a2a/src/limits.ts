@@ -63,7 +63,5 @@ export const gatherMsMin = 20
 export const gatherBytesPerMs = 4 * kib
 /** How often a queue that cannot be reached is tried, in ms. */
 export const jobRetryMs = 1000
-/** Calls and streams on one connection to the running agent, which follows at most 16 streams. */
-export const callsPerConnectionMax = 12
 
 assert(taskBytesMax > requestBytesMax, 'a task that began with the longest message can go on')

@@ -1,5 +1,5 @@
 // What each call of an assistant or the owner accepts. Both check their parameters with this table themselves, so
-// it holds for every way in: the library, MCP, the control socket and the page of the dashboard. The
+// it holds for every way in: the library, MCP, commands and the page of the dashboard. The
 // last two carry JSON, and call by name.
 
 import { between, expecting, matching, anyText as someText, where } from '@myelin/base/check'

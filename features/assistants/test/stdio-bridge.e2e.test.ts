@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { createServer, type Socket } from 'node:net'
+import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
@@ -17,7 +17,6 @@ test('a cancelled call is not repeated when the agent is back', async (t) => {
     visits.push({ socket, calls })
     createInterface({ input: socket }).on('line', (line) => {
       const { id, method } = JSON.parse(line)
-      if (method === 'assistant-mcp') socket.write('{"id":1,"result":{}}\n')
       if (method === 'tools/call') calls.push(id)
     })
   })
@@ -35,8 +34,7 @@ test('a cancelled call is not repeated when the agent is back', async (t) => {
   void bridge({
     input,
     output: new PassThrough(),
-    newcomer: {},
-    reach: () => isThere.promise,
+    join: async () => connect(await isThere.promise),
     note() {},
   })
   call(1)

@@ -1,9 +1,9 @@
 // Clusters in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
+import { utf8Encode } from '@myelin/base'
 import {
   advised,
-  encoded,
   type Machine,
   type Play,
   type Scene,
@@ -15,7 +15,7 @@ import { createAgentForTask } from '@myelin/node'
 import { skipWithoutTool } from '@myelin/testkit'
 
 const values: Pick<Play, 'work' | 'read'> = {
-  work: (at, key) => at.call('cluster-put', { key, value: encoded(key) }),
+  work: (at, key) => at.call('cluster-put', { key, value: utf8Encode(key) }),
   read: async (at) => (await at.call('cluster-list', {})).keys,
 }
 

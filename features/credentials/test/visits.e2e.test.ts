@@ -11,7 +11,7 @@ import { issuingAuthority } from '@myelin/fixtures/certificates/issuing-authorit
 import type { AgentId } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually, VirtualClock, verifies } from '@myelin/testkit'
-import { localControl } from '../../../runtime/daemon/src/control/control-server.ts'
+import { localControl } from '../../../runtime/daemon/src/control/local-control.ts'
 import { credentials } from '../src/feature/index.ts'
 import { Wallet } from '../src/feature/wallet.ts'
 
@@ -87,20 +87,22 @@ test('a visitor gets exactly what it shows', async (t) => {
     }
   })
 
-  await t.test(
-    'the control socket gives each value of an answer, and checks its input',
-    async () => {
-      await using control = localControl({ agent: ann, clock: scene.clock })
-      const params = { to: 'eva', type: 'upload', payload: 'AQID', show: ['weight-sync'] }
-      const ask = async (change = {}) =>
-        await Array.fromAsync(await control.follow('request-anonymously', { ...params, ...change }))
-      const answer = { from: eva.id, type: 'upload', payload: 'AQID' }
-      assert.deepEqual(await ask(), [answer, answer])
-      await assert.rejects(ask({ type: 'onion-visit' }), { code: 'NODE_CONTROL' })
-      await assert.rejects(ask({ type: 'forward-data' }), /does not fit/)
-      assert.match((await control.call('credential-fetch', {})).key, /^[0-9a-f]{192}$/)
-    },
-  )
+  await t.test('a command gets each value of an answer, and its input is checked', async () => {
+    await using control = localControl({ agent: ann, clock: scene.clock })
+    const params = {
+      to: 'eva',
+      type: 'upload',
+      payload: Uint8Array.of(1, 2, 3),
+      show: ['weight-sync'],
+    }
+    const ask = async (change = {}) =>
+      await Array.fromAsync(await control.follow('request-anonymously', { ...params, ...change }))
+    const answer = { from: eva.id, type: 'upload', payload: Uint8Array.of(1, 2, 3) }
+    assert.deepEqual(await ask(), [answer, answer])
+    await assert.rejects(ask({ type: 'onion-visit' }), { code: 'NODE_CONTROL' })
+    await assert.rejects(ask({ type: 'forward-data' }), /does not fit/)
+    assert.match((await control.call('credential-fetch', {})).key, /^[0-9a-f]{192}$/)
+  })
 
   await t.test('a visit that cannot begin says why', async () => {
     const show = (...names: string[]) => own.visit('eva', { show: names as never })

@@ -1,14 +1,8 @@
 // Dark domains in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
-import {
-  advised,
-  encoded,
-  type Machine,
-  type Scene,
-  type Use,
-  until,
-} from '@myelin/fixtures/duties'
+import { utf8Encode } from '@myelin/base'
+import { advised, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { patientMs } from '@myelin/testkit'
 
 const name = 'shop'
@@ -21,8 +15,8 @@ async function domainOf(at: Machine) {
 }
 
 async function call(from: Machine, to: string, word: string): Promise<void> {
-  const message = { to, type: 'echo', payload: encoded(word), timeoutMs: patientMs(10_000) }
-  assert.equal((await from.call('request', message)).payload, message.payload)
+  const message = { to, type: 'echo', payload: utf8Encode(word), timeoutMs: patientMs(10_000) }
+  assert.deepEqual((await from.call('request', message)).payload, message.payload)
 }
 
 /** Invites a caller with the word as its name. Cem then calls as the first caller of this domain. */

@@ -1,14 +1,15 @@
 // Bundles and BitChat in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
-import { encoded, type Play, type Use } from '@myelin/fixtures/duties'
+import { utf8Encode } from '@myelin/base'
+import type { Play, Use } from '@myelin/fixtures/duties'
 import { freeArea, loopback } from '@myelin/fixtures/radios/radio-scene'
 import { createAgentForTask } from '@myelin/node'
 
 const endpointOf = (word: string) => `dtn://far-away/${word}`
 
 const stored: Pick<Play, 'work' | 'read'> = {
-  work: (at, word) => at.call('bundle-send', { to: endpointOf(word), payload: encoded(word) }),
+  work: (at, word) => at.call('bundle-send', { to: endpointOf(word), payload: utf8Encode(word) }),
   read: async (at) =>
     (await at.call('bundles', {})).bundles.map(
       ({ destination }) => destination.split('/').at(-1) ?? '',
@@ -45,7 +46,7 @@ const duties: Use['duties'] = {
     says: 'Drops the bundles that wait for the peer.',
     ends: 'bundles',
     give: ({ ann, last }) =>
-      ann.call('bundle-send', { to: `dtn://${last.id}/box`, payload: encoded('late') }),
+      ann.call('bundle-send', { to: `dtn://${last.id}/box`, payload: utf8Encode('late') }),
     hasPart: async ({ ann, last }) =>
       (await ann.call('bundles', {})).bundles.some(({ destination }) =>
         destination.includes(last.id),

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { systemClock as clock } from '@myelin/base/system'
 import { eventually } from '@myelin/testkit'
-import { localControl } from '../../../runtime/daemon/src/control/control-server.ts'
+import { localControl } from '../../../runtime/daemon/src/control/local-control.ts'
 import { createAgent } from '../../../runtime/node/src/index.ts'
 
 test('agents hear of a withdrawn invitation, and of admins that remove each other', async () => {

@@ -4,12 +4,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
-import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
+import { attempt, calling, openDoorWorld, programCalls } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
 import { type DoorFrame, op, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../runtime/daemon/src/door/door-offers.ts'
 
-const methods = [...(await doorOffers()).keys()].filter((name) => name.startsWith('job-'))
+const methods = [...(await programCalls()).keys()].filter((name) => name.startsWith('job-'))
 
 /** Gives each operation its own frames. Parameters that are a text are MessagePack in hex. */
 function sorting(client: DoorClient) {

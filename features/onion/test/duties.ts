@@ -1,7 +1,8 @@
 // Onion routes in the suite of duties (docs/reference/duties.md).
 
 import assert from 'node:assert/strict'
-import { encoded, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
+import { utf8Encode } from '@myelin/base'
+import { type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'
 import { patientMs } from '@myelin/testkit'
 
 async function hidden(at: Machine): Promise<readonly string[]> {
@@ -10,13 +11,13 @@ async function hidden(at: Machine): Promise<readonly string[]> {
 
 async function work(at: Machine, word: string, { last }: Scene): Promise<void> {
   assert.ok((await hidden(at)).includes(last.id), `${at.name} does not hide ${last.name}`)
-  const message = { to: last.id, type: 'echo', payload: encoded(word) }
+  const message = { to: last.id, type: 'echo', payload: utf8Encode(word) }
   const { payload } = await at.call('request', {
     ...message,
     path: 'circuit',
     timeoutMs: patientMs(10_000),
   })
-  assert.equal(payload, message.payload)
+  assert.deepEqual(payload, message.payload)
 }
 
 export const uses: readonly Use[] = [

@@ -1,6 +1,6 @@
 // The message type of a stage, and what the stage says about itself. Both are claims of its agent. Pure.
 
-import { base64urlDecode, parseBoundedJson, utf8Decode } from '@myelin/base'
+import { parseBoundedJson, utf8Decode } from '@myelin/base'
 import {
   between,
   count,
@@ -59,10 +59,10 @@ export function readStageType(type: string): StageType | undefined {
   return configuration && first <= last ? { type, configuration, first, last } : undefined
 }
 
-/** Takes the answer in base64url. Returns undefined unless it is whole, and fits the layers of its type. */
-export function readStageReport(answer: string, layers: Layers): StageReport | undefined {
-  const bytes = answer.length <= (reportBytesMax * 4) / 3 ? base64urlDecode(answer) : undefined
-  const parsed = parseBoundedJson((bytes && utf8Decode(bytes)) ?? '')
+/** Returns undefined unless the answer is whole, and fits the layers of its type. */
+export function readStageReport(answer: Uint8Array, layers: Layers): StageReport | undefined {
+  if (answer.length > reportBytesMax) return undefined
+  const parsed = parseBoundedJson(utf8Decode(answer) ?? '')
   const claimed = parsed.ok && parsed.value
   if (!isRecord(claimed) || invalidField(reportFields, claimed) !== undefined) return undefined
   const known = Object.keys(reportFields).map((name) => [name, claimed[name]])

@@ -1,7 +1,7 @@
 // Finds the stages and asks them, with the control methods `services` and `request`. These also reach
 // the programs that are attached to this agent.
 
-import { base64urlEncode, utf8Encode } from '@myelin/base'
+import { utf8Encode } from '@myelin/base'
 import { type CallBasics, type FeatureHost, registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { agentsMax, answerMs, stagesMax, stagesOfAgentMax } from './limits.ts'
@@ -30,7 +30,7 @@ interface Services {
   readonly isPartial?: true
 }
 
-const question = base64urlEncode(utf8Encode('{}'))
+const question = utf8Encode('{}')
 
 export class Survey {
   readonly #host: Pick<FeatureHost, 'fabric'>
@@ -77,7 +77,7 @@ export class Survey {
     }
     try {
       const request = { to, type, payload: question, timeoutMs: answerMs }
-      const { payload } = (await control.callMethod('request', request)) as { payload: string }
+      const { payload } = (await control.callMethod('request', request)) as { payload: Uint8Array }
       const report = readStageReport(payload, stage)
       return report ? { ...stage, ...report } : { ...stage, reason: 'INVALID_ANSWER' }
     } catch (error) {

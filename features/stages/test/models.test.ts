@@ -7,7 +7,7 @@ import { reportOf } from './reports.ts'
 const stage = (first: number, last: number, more = {}) =>
   ({ ...reportOf(first, last), configuration: '0a1b2c3d', ...more }) as ServingStage
 const coverage = (...stages: ServingStage[]) => modelsOf(stages).map(coverageText)
-const encoded = (text: string) => Buffer.from(text).toString('base64url')
+const encoded = (text: string) => Buffer.from(text)
 
 test('the layers that no stage serves are named, also between stages that overlap', () => {
   assert.deepEqual(coverage(stage(20, 28), stage(1, 15), stage(2, 4)), [

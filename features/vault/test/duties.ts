@@ -16,7 +16,7 @@ import { createAgentForTask } from '@myelin/node'
 const vault = 'notes'
 const rights = ['read', 'write']
 /** The MessagePack of `true`. */
-const value = Buffer.of(0xc3).toString('base64url')
+const value = true
 const read = async (at: Machine) => (await at.call('vault-keys', { vault })).keys
 
 async function share(founder: Machine, member: Machine): Promise<void> {

@@ -1,8 +1,7 @@
 // The client of the bench "consensus": a program outside the cluster that stores values through the
-// control socket of a member, as `myelin cluster put` does. It reads "OUTSTANDING COUNT HOME" per line.
+// door of a member, as `myelin cluster put` does. It reads "OUTSTANDING COUNT HOME" per line.
 
 import { createInterface } from 'node:readline'
-import { base64urlEncode } from '@myelin/base'
 import { type Control, connectControl } from '@myelin/daemon/control'
 import { connectionsFor, keyCount, type Puts, valueBytes } from './puts.ts'
 
@@ -18,7 +17,7 @@ async function put(outstanding: number, count: number, home: string): Promise<Pu
   const work = async (control: Control) => {
     while (left > 0) {
       left -= 1
-      const params = { key: `key-${left % keyCount}`, value: base64urlEncode(bytes) }
+      const params = { key: `key-${left % keyCount}`, value: bytes }
       const { isDone } = await control.call('cluster-put', params)
       if (!isDone) throw new Error('the cluster has not stored a value')
     }

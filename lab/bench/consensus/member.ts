@@ -1,15 +1,15 @@
 // One member of a cluster of the bench "consensus": an agent in a process of its own, with its log on the disk and the
-// control socket of `myelin up`. It reads a command per line and answers with JSON.
+// door of `myelin up`. It reads a command per line and answers with JSON.
 
 import { createInterface } from 'node:readline'
-import { createAgent, keepHeapRoomy, serveControl } from '@myelin/node'
+import { createAgent, keepHeapRoomy, serveHome } from '@myelin/node'
 import { median } from '../harness.ts'
 import { decided } from './decided.ts'
 
 const [name = '', home = ''] = process.argv.slice(2)
 keepHeapRoomy()
 const agent = await createAgent({ name, home, listen: ['/ip4/127.0.0.1/tcp/0'] })
-const control = await serveControl(agent, { home })
+const control = await serveHome(agent, { home })
 /** For calls that one agent answers alone. */
 let stored: Uint8Array = new Uint8Array()
 agent.handle<Uint8Array>('data', ({ payload }) => {
@@ -81,5 +81,5 @@ for await (const line of createInterface({ input: process.stdin })) {
   const [command = '', ...words] = line.split(' ')
   console.log(JSON.stringify((await commands[command]?.(...words)) ?? null))
 }
-await control.close()
+await control[Symbol.asyncDispose]()
 await agent.close({ drainMs: 0 })

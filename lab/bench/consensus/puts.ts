@@ -24,7 +24,7 @@ const tickMs = 10
 /** The places of utime and cutime after the name of the program (proc_pid_stat(5)). */
 const places = { own: 11, children: 13 } as const
 
-/** The control socket takes 32 calls at a time on one connection. etcd's client gets as many. */
+/** Both clients have a connection for every 32 calls in flight. */
 export function connectionsFor(outstanding: number): number {
   return Math.ceil(outstanding / 32)
 }

@@ -55,7 +55,10 @@ export const troubles: Readonly<Record<string, Trouble>> = {
           await using control = await connectControl(bob.home)
           // The first ones use up the room that the log has set aside.
           for (let i = 0; i < 1300; i += 1)
-            await control.call('cluster-put', { key: 'k', value: 'A'.repeat(i < 100 ? 8000 : 4) })
+            await control.call('cluster-put', {
+              key: 'k',
+              value: new Uint8Array(i < 100 ? 6000 : 3),
+            })
         },
         mend: async () => {
           assert.match((await ann.try('status')).stdout, /restart the\s+agent/)

@@ -6,13 +6,13 @@ import { fileURLToPath } from 'node:url'
 import { getCallSites } from 'node:util'
 import { assistantTools } from '@myelin/assistants/mcp'
 import { Fabric } from '@myelin/fabric'
+import { programCalls } from '@myelin/fixtures/agents/door-world'
 import { internalTypes, MessageTypes } from '@myelin/wire'
 import { answers, streams } from '../../../features/a2a/src/operations.ts'
 import { op } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../runtime/daemon/src/door/door-offers.ts'
 import { around } from './around.ts'
 
-const calls = [...(await doorOffers()).keys()]
+const calls = [...(await programCalls()).keys()]
 const root = resolve(import.meta.dirname, '../../..')
 const registration = /\btypes\.register[<(]|\bregisterBytes\(|\.handleStream\(/
 const route = /'((?:GET|POST|PUT|DELETE) [\w/]+)'/g

@@ -9,7 +9,7 @@ export interface AgentChoice {
   readonly callsPeer?: boolean
 }
 
-/** The parameters and the result of each method of an agent's control socket. */
+/** The parameters and the result of each method of an agent. */
 export type MethodTypes<Methods> = {
   readonly [Method in keyof Methods]: { readonly params: object; readonly result: unknown }
 }

@@ -3,7 +3,6 @@
 // payload.
 
 import {
-  base64urlEncode,
   decodeTextFile,
   emptyBytes,
   isError,
@@ -90,12 +89,12 @@ export const customOption = {
   },
 } as const
 
-/** Encodes the operand of a command for the daemon, in base64url. `-` is the standard input. */
+/** Encodes the operand of a command for the daemon. `-` is the standard input. */
 export async function readPayload(
   type: string,
   operand: string | undefined,
   { isCustom, messageBytesMax }: { readonly isCustom: boolean; readonly messageBytesMax: number },
-): Promise<string> {
+): Promise<Uint8Array> {
   // JSON with bytes in base64 is longer than the message that it describes.
   const written =
     operand === undefined ? undefined : await textOrInput(operand, 2 * messageBytesMax)
@@ -104,7 +103,7 @@ export async function readPayload(
     const problem = `the payload has ${payload.length} bytes, but a message can have at most ${messageBytesMax}`
     throw new CliError('CLI_INPUT', `${problem}; send it in parts, or as a stream from a program`)
   }
-  return base64urlEncode(payload)
+  return payload
 }
 
 /** Returns the encoded payload. Throws `CLI_USAGE` with a correct example. */

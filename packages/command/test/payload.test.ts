@@ -125,7 +125,7 @@ test('a payload larger than a message is refused with what the command can do', 
     code: 'CLI_INPUT',
     message: /has 5 bytes, but a message can have at most 4; send it in parts/,
   })
-  assert.equal(await readPayload('data', 'hell', options), 'aGVsbA')
+  assert.deepEqual(await readPayload('data', 'hell', options), bytes('hell'))
 })
 
 test('a number is never changed on its way in or out', () => {

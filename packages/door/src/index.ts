@@ -4,7 +4,7 @@ export type { ControlPeer } from './protocol/control-peer.ts'
 export { type ControlReceipt, describeReceipt } from './protocol/control-receipt.ts'
 export { type AnycastOptions, type DoorAgent, requireMesh } from './protocol/door-agent.ts'
 export { forbidden, misuse } from './protocol/door-faults.ts'
-export { headBytes, packedFlag } from './protocol/door-frame.ts'
+export { packedFlag } from './protocol/door-frame.ts'
 export {
   type ControlDeadLetter,
   type DoorMethodTypes,
@@ -14,7 +14,6 @@ export {
 export { anycastChecks } from './protocol/door-options.ts'
 export {
   doorCallBytesMax,
-  doorFrameBytesMax,
   doorProgramsMax,
   doorTargetsMax,
   listedMailsMax,
@@ -25,5 +24,11 @@ export { DoorProgram } from './serving/door-program.ts'
 export { type DoorLimits, DoorRights } from './serving/door-rights.ts'
 export { NarrowedAgent } from './serving/narrowed-agent.ts'
 export { isPlaceholder } from './serving/payloads.ts'
-export type { AskedCall, PermittedMethod } from './serving/permitted-method.ts'
+export {
+  type AskedCall,
+  fitted,
+  type PermittedMethod,
+  readCall,
+  type Upgrade,
+} from './serving/permitted-method.ts'
 export { SharedTypes } from './serving/shared-types.ts'

@@ -209,12 +209,9 @@ export interface Feature<
     readonly slot: SlotOf<Running, Shape>
     readonly daemon: ShapePart<Shape, 'daemon'>
   }): Promise<ShapePart<Shape, 'service', AsyncDisposable>>
-  /** Loads its methods for the control socket. */
+  /** Loads its methods. */
   control?(): Promise<FeatureControl<MethodsOf<Shape>, FeatureCall<Running, Settings, Shape>>>
-  /**
-   * Those of the methods that programs at the door may call. They know `door/NAME` as `NAME`, which lets
-   * them have another form of a method than commands.
-   */
+  /** Those of the methods that programs may call. Commands may call all. */
   readonly doorCalls?: { readonly [Method in keyof ShapePart<Shape, 'methods'>]?: DoorCaller }
   /** Those whose results name peers, as `agent` and `name`. The door corrects names that could mislead. */
   readonly doorNames?: readonly (keyof ShapePart<Shape, 'methods'>)[]

@@ -23,7 +23,13 @@ export { answerMs } from './answer-time.ts'
 export { registerBytes } from './byte-types.ts'
 export { doorLocksOf, type HeldLock, lockOption } from './control/door-locks.ts'
 export { reasonOfFault } from './control/earlier-faults.ts'
-export { notRunningFault, parameterFault, peerFault, quoted } from './control/faults.ts'
+export {
+  checkParams,
+  notRunningFault,
+  parameterFault,
+  peerFault,
+  quoted,
+} from './control/faults.ts'
 export type {
   CallBasics,
   CallValues,
@@ -33,7 +39,6 @@ export type {
   MethodCalls,
   MethodSchemas,
   PeerLookup,
-  RawLines,
 } from './control/methods.ts'
 export { perConnection, withOpen } from './control/methods.ts'
 export type {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { packedCall, readJson, toJsonForm } from '@myelin/feature/calls'
+import { packedCall, readJson, toJsonForm, unpack } from '@myelin/feature/calls'
 import { MsgpackExtension, MsgpackTimestamp } from '@myelin/wire'
 import * as fc from 'fast-check'
 
@@ -41,4 +41,8 @@ test('what would change is refused', () => {
     assert.throws(() => readJson(text), { code: 'NODE_CONTROL' }, text)
   assert.throws(() => toJsonForm([new Map()], true), /cannot carry a Map/)
   assert.throws(() => pack([new Date(0)]), /cannot carry a Date/)
+})
+
+test('a result with a text that was cut inside a character still arrives', () => {
+  assert.deepEqual(unpack(pack({ title: 'ok 🙂'.slice(0, 4) })), { title: 'ok \ufffd' })
 })

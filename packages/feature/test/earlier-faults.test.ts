@@ -9,8 +9,6 @@ test('an error of an agent of 0.4.0 gets its reason from its text', () => {
     ['there is no call "job-wake"; use one of invite', { reason: 'unknown_method' }],
     ['job-work has no parameter "stepsVersion"', { reason: 'unknown_parameter' }],
     ['group-send: group must be a text', { reason: 'invalid_parameter', data: { name: 'group' } }],
-    ['there is no feature "x"', { reason: 'unknown_feature' }],
-    ['MCP needs a running agent; start it with: myelin up', { reason: 'not_running' }],
     ['the wait "ok" takes only "yes" or "no"', { reason: 'no_such_choice' }],
     ['the vault "notes" was closed', { reason: 'closed' }],
     ['the queue is full', {}],

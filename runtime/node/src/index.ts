@@ -100,7 +100,7 @@ export {
   openDoor,
   PeerKeeper,
   runningUserHome,
-  serveControl,
+  serveHome,
   shareProgress,
   takeUserHome,
   takeUserHomeForUp,

@@ -97,7 +97,7 @@ export async function servePrivately(
 async function joinOrStart(
   options: DaemonOptions,
   signal: AbortSignal,
-): Promise<Daemon | ByteStream> {
+): Promise<(Pick<Daemon, 'door'> & AsyncDisposable) | ByteStream> {
   const { home } = options
   const message = `another process is starting the agent in ${home}, and does not finish; stop it`
   const busy = (cause: unknown) => new NodeError('NODE_DAEMON_RUNS', message, { cause })
@@ -105,8 +105,12 @@ async function joinOrStart(
     try {
       const running = await runningDoor(home)
       if (running !== undefined) return running
-      using _turn = lockBeside(join(home, 'door'), busy)
-      return await startDaemon(options)
+      await using held = new AsyncDisposableStack()
+      // The lock lasts until the agent has closed its stores, which may be after its door.
+      held.use(lockBeside(join(home, 'door'), busy))
+      const { door } = held.use(await startDaemon(options))
+      const own = held.move()
+      return { door, [Symbol.asyncDispose]: () => own.disposeAsync() }
     } catch (error) {
       // The other agent is starting, or ending.
       const isPassing = error instanceof NodeError && error.code === 'NODE_DAEMON_RUNS'

@@ -4,19 +4,17 @@ import { withDeadline } from '@myelin/base'
 import type { Fields } from '@myelin/base/check'
 import { systemClock as clock } from '@myelin/base/system'
 import type { PeerInfo } from '@myelin/fabric'
-import type { CallBasics } from '@myelin/feature'
-import { jsonCall, packedCall } from '@myelin/feature/calls'
+import { type CallBasics, checkParams } from '@myelin/feature'
 import { groupControl } from '../../../features/groups/src/feature/control.ts'
 import { vaultControl } from '../../../features/vault/src/feature/control.ts'
 import { forbidden, misuse } from '../../../packages/door/src/protocol/door-faults.ts'
-import { headBytes, packedFlag } from '../../../packages/door/src/protocol/door-frame.ts'
-import { doorFrameBytesMax } from '../../../packages/door/src/protocol/limits.ts'
 import type { DoorRights } from '../../../packages/door/src/serving/door-rights.ts'
-import type {
-  AskedCall,
-  PermittedMethod,
+import {
+  type AskedCall,
+  fitted,
+  type PermittedMethod,
+  readCall,
 } from '../../../packages/door/src/serving/permitted-method.ts'
-import { checkParams } from '../../../runtime/daemon/src/control/control-lines.ts'
 import { ownMethods } from '../../../runtime/daemon/src/control/own-methods.ts'
 import type { AppAgent } from './app-agent.ts'
 
@@ -81,13 +79,11 @@ function featureMethods(
 ) {
   return names.split(/\s+/).map((ending) => {
     const name = `${kind}-${ending}`
-    // Programs have another form of some methods than commands.
-    const key = `door/${name}` in calls ? `door/${name}` : name
     const run: Method = (params, call) => {
       const slot = { open: async () => runningOf(call) }
-      return Reflect.get(calls, key)(params, { ...call, slot, host: { fabric: call.agent } })
+      return Reflect.get(calls, name)(params, { ...call, slot, host: { fabric: call.agent } })
     }
-    return [name, { schema: Reflect.get(schemas, key) as Fields, run }] as const
+    return [name, { schema: Reflect.get(schemas, name) as Fields, run }] as const
   })
 }
 
@@ -95,9 +91,10 @@ function featureMethods(
 export function methodFor(
   app: AppAgent,
   rights: DoorRights,
-  { type: name, flags, payload }: AskedCall,
+  asked: AskedCall,
   connection: AbortSignal,
 ): PermittedMethod {
+  const { type: name } = asked
   const method = methods.get(name)
   if (method === undefined) {
     const known = [...methods.keys()].join(', ')
@@ -107,7 +104,7 @@ export function methodFor(
     if (rights.isNarrowed) throw forbidden(`call "${name}"`)
   }
   check()
-  const { params, values, encode } = (flags & packedFlag ? packedCall : jsonCall)(payload)
+  const { params, values, encode } = readCall(asked)
   return {
     check,
     run: async (signal) => {
@@ -115,11 +112,7 @@ export function methodFor(
       if (problem !== undefined) throw problem
       return await method.run(params as never, callOf(app, { signal, connection, values }))
     },
-    encode: (result) => {
-      const bytes = encode(result)
-      if (bytes.length + headBytes <= doorFrameBytesMax) return bytes
-      throw misuse(`the result of "${name}" has ${bytes.length} bytes, which no frame holds`)
-    },
+    encode: (result) => fitted(asked, encode(result)),
   }
 }
 

@@ -8,7 +8,6 @@ import { connectControl } from '@myelin/node'
 import { requireEarlierFiles } from '../configuration/configuration.ts'
 import { type AgentSettings, upCommand, withOwnMesh } from './agent-home.ts'
 import { type AgentControl, commandCalls } from './command-calls.ts'
-import { refusingOutdated } from './outdated-daemon.ts'
 
 /** Connects to the daemon of the home. Throws `NODE_DAEMON_ABSENT` if none is running. */
 export async function openDaemonControl(settings: AgentSettings): Promise<AgentControl> {
@@ -18,11 +17,7 @@ export async function openDaemonControl(settings: AgentSettings): Promise<AgentC
     const message = `the agent in ${settings.home} is not running; start it with: ${up}`
     throw new NodeError('NODE_DAEMON_ABSENT', message, { cause: cause.cause, kind: 'usage' })
   })
-  return commandCalls(refusingOutdated(control, settings.home), {
-    isDaemon: true,
-    up,
-    close: async () => {},
-  })
+  return commandCalls(control, { isDaemon: true, up, close: async () => {} })
 }
 
 /** Connects to the daemon of the home, or opens the home itself and looks for no peer. */

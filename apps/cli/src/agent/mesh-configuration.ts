@@ -1,7 +1,7 @@
 // The configuration of an agent in the user's mesh.
 
 import { builtInFeatures } from '@myelin/agent/features'
-import { userFolder } from '@myelin/daemon/control/socket-path'
+import { userFolder } from '@myelin/home'
 import type { Configuration } from '@myelin/node'
 import { inMesh } from '@myelin/node'
 import {

@@ -3,7 +3,6 @@ import { plainHome } from '@myelin/config/plain-home'
 import { connectControl } from '@myelin/daemon/control'
 import type { AgentRequest } from './agent-home.ts'
 import { type AgentControl, commandCalls } from './command-calls.ts'
-import { refusingOutdated } from './outdated-daemon.ts'
 
 type Choice = Pick<AgentRequest, 'options' | 'environment'>
 
@@ -17,9 +16,5 @@ export async function openNamedDaemon({
   const control = home && (await connectControl(home).catch(() => undefined))
   if (!control) return undefined
   const up = `myelin up --home ${shellWord(home)}`
-  return commandCalls(refusingOutdated(control, home), {
-    isDaemon: true,
-    up,
-    close: async () => {},
-  })
+  return commandCalls(control, { isDaemon: true, up, close: async () => {} })
 }

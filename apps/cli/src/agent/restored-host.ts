@@ -4,8 +4,8 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellWord } from '@myelin/base'
-import { userFolder } from '@myelin/daemon/control/socket-path'
 import { NodeError } from '@myelin/feature'
+import { userFolder } from '@myelin/home'
 import type { RestoredFolder } from '@myelin/node'
 
 /** Throws `NODE_BACKUP`. The usual advice, to name another folder, would mislead here. */

@@ -63,18 +63,10 @@ export const anycast = defineCommand({
     await using control = await openDaemonControl(settings)
     // The daemon checks the strategy.
     const balance = options.balance as AnycastOptions['balance']
-    const params = {
-      topic,
-      type,
-      payload,
-      isCustom,
-      isRepeatable,
-      balance,
-      key,
-      ...(timeoutMs && { timeoutMs }),
-    }
+    const pool = { balance, key, isRepeatable }
+    const params = { to: topic, type, payload, isCustom, pool, timeoutMs }
     const answer = await output.waiting(
-      control.call('anycast', params, signal),
+      control.call('request', params, signal),
       `waiting for an answer from ${printable(topic)}; press Ctrl-C to stop`,
     )
     printAnswer(output, answer)

@@ -1,6 +1,5 @@
 // myelin inbox: shows mail that has arrived, also while no program was reading.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
 import {
   agentOptions,
   defineCommand,
@@ -143,9 +142,8 @@ async function acknowledge(
 type Shown = ReturnType<typeof describe>
 
 function describe({ payload, createdMs, ...mail }: ControlMail) {
-  const bytes = base64urlDecode(payload) ?? emptyBytes
   const created = new Date(createdMs).toISOString()
-  return { ...mail, created, ...showPayload(mail.type, bytes) }
+  return { ...mail, created, ...showPayload(mail.type, payload) }
 }
 
 /** The complete line, for programs that read lines. */

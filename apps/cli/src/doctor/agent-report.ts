@@ -23,7 +23,7 @@ export interface AgentReport {
 export async function askAgent(settings: AgentSettings): Promise<AgentReport> {
   const { home, configuration } = settings
   const about = 'agent'
-  const socket = join(home, 'control.sock')
+  const socket = join(home, 'door.sock')
   const { connectControl, restingHealth } = await import('@myelin/node')
   // The next start of such an agent is in its mesh again.
   const mesh = { ...configuration.mesh, ...(settings.meshStart && { isOn: true }) }

@@ -1,6 +1,6 @@
-// Listens beside a running agent, whose daemon passes on what arrives through its control socket.
+// Listens beside a running agent, whose daemon passes on what arrives through its door.
 
-import { base64urlDecode, emptyBytes, MyelinError } from '@myelin/base'
+import { MyelinError } from '@myelin/base'
 import { type Output, printable, type ShownPayload, showPayload } from '@myelin/command'
 import type { ControlReceived } from '@myelin/node'
 import { openDaemonControl } from '../agent/agent-control.ts'
@@ -35,8 +35,7 @@ export async function listenToDaemon<Message extends ControlReceived>(
       const { message } = await next(control, waitMs)
       if (message === undefined) continue
       left -= 1
-      const bytes = base64urlDecode(message.payload) ?? emptyBytes
-      print({ ...message, shown: showPayload(message.type, bytes) })
+      print({ ...message, shown: showPayload(message.type, message.payload) })
       await roomOnStdout()
     }
   } catch (error) {

@@ -16,7 +16,7 @@ interface Content {
 export async function openSender(
   sending: Sending,
   { type, written, isCustom }: Content,
-): Promise<{ readonly control: AgentControl; readonly payload: string }> {
+): Promise<{ readonly control: AgentControl; readonly payload: Uint8Array }> {
   const read = (messageBytesMax: number) =>
     readPayload(type, written, { isCustom, messageBytesMax })
   // The input may take long, and may be longer than the settings allow.

@@ -22,14 +22,15 @@ export interface A2aHost
   isAgentHome(home: string): Promise<boolean>
 }
 
-/** The control methods that the server calls. Payloads are base64url. */
+/** The control methods that the server calls. */
 export interface ServerMethods extends AssistantMethods {
   request: {
-    params: Readonly<Record<'to' | 'type' | 'payload', string>> & {
+    params: Readonly<Record<'to' | 'type', string>> & {
+      readonly payload: Uint8Array
       readonly isCustom: boolean
       readonly timeoutMs: number
     }
-    result: { readonly payload: string }
+    result: { readonly payload: Uint8Array }
   }
 }
 

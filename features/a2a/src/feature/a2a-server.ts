@@ -1,5 +1,5 @@
 // The server of `myelin a2a serve`, beside the running agent. It reaches the agent through its
-// control socket.
+// door.
 
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'

@@ -1,4 +1,4 @@
-// The jobs of the running agent, over its control socket. Calls share connections, which are opened
+// The jobs of the running agent, through its door. Calls share a connection, which is opened
 // again when the agent was restarted.
 
 import { describeError, MyelinError } from '@myelin/base'
@@ -6,7 +6,6 @@ import type { AgentCalls } from '@myelin/command'
 import { GatewayError } from '@myelin/gateway'
 import type { OutputEvent } from '../job-output.ts'
 import type { ServedJob, ServedJobs } from '../job-worker.ts'
-import { callsPerConnectionMax } from '../limits.ts'
 
 type AboutJob = { readonly id: string }
 
@@ -27,14 +26,9 @@ export interface QueueMethods {
 
 type Calls = AgentCalls<QueueMethods>
 
-interface Connection {
-  readonly opening: Promise<Calls>
-  users: number
-}
-
 export class AgentQueues implements ServedJobs, AsyncDisposable {
   readonly #connect: () => Promise<Calls>
-  readonly #connections = new Set<Connection>()
+  #connection: Promise<Calls> | undefined
 
   constructor(connect: () => Promise<Calls>) {
     this.#connect = connect
@@ -62,7 +56,7 @@ export class AgentQueues implements ServedJobs, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const connection of this.#connections) await this.#close(connection)
+    await this.#close(this.#connection)
   }
 
   #job(id: string): ServedJob {
@@ -77,43 +71,39 @@ export class AgentQueues implements ServedJobs, AsyncDisposable {
   }
 
   async *#events(id: string, { after, signal }: Parameters<ServedJob['events']>[0]) {
-    const connection = this.#take()
+    const connection = this.#open()
     try {
-      const calls = await connection.opening
+      const calls = await connection
       for await (const { events } of await calls.follow('job-events', { id, after }, signal))
         yield* events
     } catch (error) {
       if (isGone(error)) await this.#close(connection)
       throw error
-    } finally {
-      connection.users -= 1
     }
   }
 
   async #use<Value>(work: (calls: Calls) => Promise<Value>): Promise<Value> {
-    const connection = this.#take()
+    const connection = this.#open()
     try {
-      return await work(await connection.opening)
+      return await work(await connection)
     } catch (error) {
       if (isGone(error)) await this.#close(connection)
       throw error
-    } finally {
-      connection.users -= 1
     }
   }
 
-  #take(): Connection {
-    const free = this.#connections.values().find(({ users }) => users < callsPerConnectionMax)
-    const connection = free ?? { opening: this.#connect().catch(absent), users: 0 }
-    if (free === undefined) connection.opening.catch(() => this.#connections.delete(connection))
-    this.#connections.add(connection)
-    connection.users += 1
-    return connection
+  #open(): Promise<Calls> {
+    this.#connection ??= this.#connect().catch((cause: unknown) => {
+      this.#connection = undefined
+      return absent(cause)
+    })
+    return this.#connection
   }
 
-  async #close(connection: Connection): Promise<void> {
-    if (!this.#connections.delete(connection)) return
-    await (await connection.opening.catch(() => undefined))?.[Symbol.asyncDispose]()
+  async #close(connection: Promise<Calls> | undefined): Promise<void> {
+    if (connection !== this.#connection) return
+    this.#connection = undefined
+    await (await connection?.catch(() => undefined))?.[Symbol.asyncDispose]()
   }
 }
 

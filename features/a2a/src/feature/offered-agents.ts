@@ -2,7 +2,7 @@
 // queues of jobs.
 
 import { UnsupportedOperationError } from '@a2a-js/sdk/errors'
-import { base64urlDecode, base64urlEncode, emptyBytes, utf8Decode, utf8Encode } from '@myelin/base'
+import { utf8Decode, utf8Encode } from '@myelin/base'
 import { usageError } from '@myelin/command'
 import { bearerSecurity } from '../agent-card.ts'
 import { jobWorker, type ServedJobs } from '../job-worker.ts'
@@ -86,11 +86,10 @@ function peerWorker(to: string, { type, connect }: Offer): A2aWorker {
   const ask = async (turn: Turn, signal: AbortSignal): Promise<void> => {
     await using control = await connect()
     signal.throwIfAborted()
-    const payload = base64urlEncode(utf8Encode(turn.text))
+    const payload = utf8Encode(turn.text)
     const isCustom = !['data', 'echo'].includes(type)
     const request = { to, type, payload, isCustom, timeoutMs: answerMs }
-    const answer = await control.call('request', request, { signal })
-    const bytes = base64urlDecode(answer.payload) ?? emptyBytes
+    const { payload: bytes } = await control.call('request', request, { signal })
     const text = utf8Decode(bytes)
     const part = text === undefined ? bytesPart(bytes) : textPart(text)
     turn.artifact({ name: 'answer', parts: [part] })

@@ -1,4 +1,4 @@
-// `myelin a2a serve` with more tasks at once than one connection to its agent takes calls.
+// `myelin a2a serve` with many tasks at once.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

@@ -11,11 +11,11 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { hostHome } from '@myelin/assistants/client'
 import { callAgent } from '@myelin/daemon/control/call'
-import { userFolder } from '@myelin/daemon/control/socket-path'
 import { McpProgram } from '@myelin/fixtures/assistants/mcp-program'
 import { type ModelStub, modelStub } from '@myelin/fixtures/assistants/model-stub'
 import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { eventually } from '@myelin/testkit'
+import { userFolder } from '../../../../packages/home/src/user-folder.ts'
 
 interface Trial {
   readonly home: string

@@ -30,7 +30,7 @@ const calls: MethodCalls<ClaimMethods, OpenCall> = {
     return { file, needed: quorumOf(handover.members.length) }
   },
   'claim-member': (_params, { running }) => ({ isMember: running.isMember }),
-  'door/claim-status': async (_params, { running }) => await running.status(),
+  'claim-status': async (_params, { running }) => await running.status(),
   'claim-list': async (_params, call) => {
     const { members, liars, open } = await call.running.status()
     const holdings = await call.running.list()

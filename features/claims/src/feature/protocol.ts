@@ -89,7 +89,7 @@ export const claimMethods = {
     }),
     namesPeers: true,
   },
-  'door/claim-status': {
+  'claim-status': {
     describes: 'Describes the register as this agent knows it, without waiting for other members.',
     caller: 'whole',
     params: {},

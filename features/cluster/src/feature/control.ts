@@ -1,6 +1,5 @@
 // The implementation of the control methods for clusters.
 
-import { base64urlDecode, base64urlEncode, emptyBytes } from '@myelin/base'
 import type { StoredDecision } from '@myelin/consensus'
 import { type FeatureCall, type MethodCalls, withOpen } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
@@ -8,12 +7,15 @@ import { type AgentId, readAgentId } from '@myelin/identity'
 import { clusterFault } from '../call-errors.ts'
 import { allMembers } from '../cluster-members.ts'
 import type { Cluster } from './agent-cluster.ts'
-import { nextChanges } from './control-changes.ts'
+import { describeDecision } from './decision-summary.ts'
 import { doorCalls } from './door-calls.ts'
-import type { ControlCluster, ControlDecision } from './door-protocol.ts'
 import type { ClusterListeners } from './listeners.ts'
-import { type ClusterMethods, clusterMethods } from './protocol.ts'
-import { valueBytes } from './value-bytes.ts'
+import {
+  type ClusterMethods,
+  type ControlCluster,
+  type ControlDecision,
+  clusterMethods,
+} from './protocol.ts'
 
 type Call = FeatureCall<
   Cluster,
@@ -87,26 +89,6 @@ const calls: MethodCalls<ClusterMethods, OpenCall> = {
     await call.running.changeGrants(name, { action, agent, capabilities: capabilities ?? -1 })
     return { agent }
   },
-  'cluster-put': async ({ key, value, if: expected }, call) => {
-    const options = expected === undefined ? {} : { if: expected }
-    const { isDone, revision } =
-      value === undefined
-        ? await call.running.delete(key, options)
-        : await call.running.put(key, bytesOf(value), options)
-    return { isDone, revision }
-  },
-  'cluster-get': async ({ key }, call) => {
-    const found = await call.running.get(key)
-    if (found === undefined) return { revision: 0 }
-    return { value: base64urlEncode(valueBytes(found.value)), revision: found.revision }
-  },
-  'cluster-list': async ({ prefix }, call) => ({ keys: await call.running.list(prefix) }),
-  'cluster-changes': nextChanges,
-  'cluster-propose': async ({ topic, value, forMs, level }, call) => {
-    const options = { ...(forMs !== undefined && { timeoutMs: forMs }), ...(level && { level }) }
-    const decision = await call.running.propose(topic, bytesOf(value), options)
-    return { ...describeDecision('', decision), level: decision.level }
-  },
   'cluster-vote': async ({ id, isFor }, call) => ({
     isCounted: await call.running.vote(id, isFor),
   }),
@@ -176,24 +158,4 @@ function openDecisions(
   return [...decisions]
     .filter(([, { outcome, votes }]) => outcome === 'open' && !(call.host.fabric.id in votes))
     .map(([id, decision]) => describeDecision(id, decision))
-}
-
-function describeDecision(id: string, decision: StoredDecision): ControlDecision {
-  const { by, topic, value, outcome, votes, voters } = decision
-  const given = Object.values(votes)
-  const votesFor = given.filter((isFor) => isFor).length
-  return {
-    id,
-    by,
-    topic,
-    value: base64urlEncode(value),
-    outcome,
-    votesFor,
-    votesAgainst: given.length - votesFor,
-    voters: voters.length,
-  }
-}
-
-function bytesOf(payload: string): Uint8Array {
-  return base64urlDecode(payload) ?? emptyBytes
 }

@@ -1,4 +1,4 @@
-// The implementation of the methods in door-protocol.ts. Locks and proposals have numbers that count
+// The methods for the values, locks and decisions of a cluster. Locks and proposals have numbers that count
 // only on the connection that has got them.
 
 import { EventEmitter, on } from 'node:events'
@@ -16,8 +16,8 @@ import { clusterFault } from '../call-errors.ts'
 import type { Judge } from '../cluster-options.ts'
 import { type ClusterLock, type ClusterWriteOptions, partsOf } from '../locks/cluster-lock.ts'
 import type { Cluster } from './agent-cluster.ts'
-import type { ClusterDoorMethods, DoorProposal } from './door-protocol.ts'
 import type { ClusterListeners } from './listeners.ts'
+import type { ClusterMethods, DoorProposal } from './protocol.ts'
 
 type Call = CallBasics & {
   readonly running: Cluster
@@ -34,54 +34,59 @@ const heldBy = perConnection(() => ({
   verdicts: new Map<number, PromiseWithResolvers<boolean>>(),
 }))
 
+type StoreMethod =
+  `cluster-${'member' | 'get' | 'put' | 'delete' | 'list' | 'changes' | 'cursor' | 'events' | 'replica'}`
+type LockMethod = `cluster-${'lock' | 'lease' | 'unlock'}`
+type DecisionMethod = `cluster-${'propose' | 'decisions' | 'judge' | 'verdict'}`
+
 export const doorCalls: MethodCalls<
-  Pick<ClusterDoorMethods, keyof ClusterDoorMethods & `door/${string}`>,
+  Pick<ClusterMethods, StoreMethod | LockMethod | DecisionMethod>,
   Call
 > = {
-  'door/cluster-member': (_params, { running }) => ({ isMember: running.isMember }),
-  'door/cluster-get': async ({ key, ...options }, { running }) =>
+  'cluster-member': (_params, { running }) => ({ isMember: running.isMember }),
+  'cluster-get': async ({ key, ...options }, { running }) =>
     (await running.get(key, options)) ?? { revision: 0 },
-  'door/cluster-put': async ({ key, value, ...conditions }, call) => {
+  'cluster-put': async ({ key, value, ...conditions }, call) => {
     const { isDone, revision } = await call.running.put(key, value, optionsOf(conditions, call))
     return { isDone, revision }
   },
-  'door/cluster-delete': async ({ key, ...conditions }, call) => {
+  'cluster-delete': async ({ key, ...conditions }, call) => {
     const { isDone, revision } = await call.running.delete(key, optionsOf(conditions, call))
     return { isDone, revision }
   },
-  'door/cluster-list': async ({ prefix }, { running }) => ({ keys: await running.list(prefix) }),
-  'door/cluster-changes': async (options, { running, signal }) => {
+  'cluster-list': async ({ prefix }, { running }) => ({ keys: await running.list(prefix) }),
+  'cluster-changes': async (options, { running, signal }) => {
     const changes = await running.follow({ ...options, signal })
     return (async function* () {
       yield* changes
       throw clusterFault('the agent is closed', 'closed')
     })()
   },
-  'door/cluster-cursor': async (_params, { running }) => ({ cursor: await running.cursor() }),
-  'door/cluster-events': (_params, { slot, signal }) =>
+  'cluster-cursor': async (_params, { running }) => ({ cursor: await running.cursor() }),
+  'cluster-events': (_params, { slot, signal }) =>
     eventFlow(signal, (emit) => slot.attached.listeners.watch(emit)),
-  'door/cluster-replica': async (_params, { running }) => {
+  'cluster-replica': async (_params, { running }) => {
     const status = await running.status()
     return { ...status, matches: Object.fromEntries(status.matches) }
   },
-  'door/cluster-lock': holdLock,
-  'door/cluster-lease': async ({ lock }, call) => {
+  'cluster-lock': holdLock,
+  'cluster-lease': async ({ lock }, call) => {
     const held = heldBy(call).locks.get(lock)
     return { remainingMs: (held && (await partsOf(held.lock)?.lease.remainingMs())) ?? 0 }
   },
-  'door/cluster-unlock': async ({ lock }, call) => ({
+  'cluster-unlock': async ({ lock }, call) => ({
     wasHeld: (await heldBy(call).locks.get(lock)?.release()) ?? false,
   }),
-  'door/cluster-propose': async ({ topic, value, forMs, ...level }, { running }) =>
+  'cluster-propose': async ({ topic, value, forMs, ...level }, { running }) =>
     await running.propose(topic, value, { ...level, timeoutMs: forMs }),
-  'door/cluster-decisions': async (_params, { running }) => {
+  'cluster-decisions': async (_params, { running }) => {
     const decisions = await running.decisions()
     return (async function* () {
       for (const [id, decision] of decisions) yield { id, ...decision }
     })()
   },
-  'door/cluster-judge': judge,
-  'door/cluster-verdict': ({ proposal, isFor }, call) => {
+  'cluster-judge': judge,
+  'cluster-verdict': ({ proposal, isFor }, call) => {
     const verdict = heldBy(call).verdicts.get(proposal)
     if (verdict === undefined) throw parameterFault(`the proposal ${proposal} awaits no verdict`)
     if (isFor === undefined) verdict.reject(clusterFault('the judge has failed'))
@@ -91,16 +96,16 @@ export const doorCalls: MethodCalls<
 }
 
 function optionsOf(
-  { lock, ...condition }: Omit<ClusterDoorMethods['door/cluster-delete']['params'], 'key'>,
+  { lock, ...condition }: Omit<ClusterMethods['cluster-delete']['params'], 'key'>,
   call: Call,
 ): ClusterWriteOptions {
   return { ...condition, ...lockOption(lock, call) } as ClusterWriteOptions
 }
 
 async function holdLock(
-  { key, timeoutMs, ...options }: ClusterDoorMethods['door/cluster-lock']['params'],
+  { key, timeoutMs, ...options }: ClusterMethods['cluster-lock']['params'],
   call: Call,
-): Promise<ClusterDoorMethods['door/cluster-lock']['result']> {
+): Promise<ClusterMethods['cluster-lock']['result']> {
   const [own, numbered] = [heldBy(call), doorLocksOf(call)]
   const number = ++own.count
   const end = Promise.withResolvers<void>()

@@ -35,7 +35,7 @@ test('a member whose log is damaged gets it again from the others, and counts th
     const [a, b, c] = members as [ClusterMember, ClusterMember, ClusterMember]
     await found(members)
     const put = (member: ClusterMember, value: string) =>
-      member.control?.call('cluster-put', { key: 'rate', value })
+      member.control?.call('cluster-put', { key: 'rate', value: Buffer.from(value) })
     await put(a, 'AAAA')
     await c.kill()
     const cluster = join(c.home, 'cluster')
@@ -53,7 +53,8 @@ test('a member whose log is damaged gets it again from the others, and counts th
     // The cluster needs it now.
     await b.kill()
     assert.equal((await put(a, 'CCCC'))?.isDone, true)
-    assert.equal((await c.control?.call('cluster-get', { key: 'rate' }))?.value, 'CCCC')
+    const read = await c.control?.call('cluster-get', { key: 'rate' })
+    assert.equal(new TextDecoder().decode(read?.value), 'CCCC')
   } finally {
     await Promise.all(members.map((member) => member.kill()))
     rmSync(folder, { recursive: true })

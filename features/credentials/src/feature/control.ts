@@ -1,10 +1,10 @@
 // The control methods for anonymous credentials.
 
-import { base64urlDecode, base64urlEncode, emptyBytes, ok } from '@myelin/base'
+import { emptyBytes, ok } from '@myelin/base'
 import { listOf } from '@myelin/base/check'
 import { type FeatureCall, parameterFault, registerBytes } from '@myelin/feature'
 import {
-  base64url,
+  anyBytes,
   controlOf,
   type MethodDeclarations,
   type MethodsOf,
@@ -22,8 +22,7 @@ interface AnonymousRequest {
   readonly to: string
   readonly show: readonly string[]
   readonly type: string
-  /** In base64url. */
-  readonly payload: string
+  readonly payload: Uint8Array
   readonly isCustom?: boolean | undefined
   readonly timeoutMs?: number | undefined
 }
@@ -31,7 +30,7 @@ interface AnonymousRequest {
 interface Answer {
   readonly from: AgentId
   readonly type: string
-  readonly payload: string
+  readonly payload: Uint8Array
 }
 
 type Call = Pick<
@@ -53,7 +52,7 @@ export const credentialMethods = {
     params: {
       to: shortText,
       type: shortText,
-      payload: base64url,
+      payload: anyBytes,
       show: listOf(shortText, 64),
       isCustom: option,
       timeoutMs: timeLimit,
@@ -76,8 +75,7 @@ async function* requestAnonymously(message: AnonymousRequest, call: Call): Async
   const { fabric, clock } = running.parts.host
   if (isFeatureType(fabric.types, type)) throw parameterFault(featureTypeProblem(type))
   if (message.isCustom) registerBytes(fabric, type)
-  const bytes = base64urlDecode(message.payload)
-  if (bytes === undefined) throw parameterFault('payload is not base64url')
+  const bytes = message.payload
   const decoded = fabric.types.get(type)?.decode(bytes) ?? ok(bytes)
   if (!decoded.ok)
     throw parameterFault(`the payload does not fit the type "${type}": ${decoded.fault}`)
@@ -91,6 +89,6 @@ async function* requestAnonymously(message: AnonymousRequest, call: Call): Async
   const options = { [isFixed ? 'timeoutMs' : 'stallMs']: leftMs, signal: call.signal }
   for await (const answer of visit.requestStream(type, decoded.value, options)) {
     const payload = fabric.types.get(answer.type)?.encode(answer.payload) ?? emptyBytes
-    yield { from: answer.from, type: answer.type, payload: base64urlEncode(payload) }
+    yield { from: answer.from, type: answer.type, payload }
   }
 }

@@ -1,6 +1,5 @@
-// The methods of the control endpoint for bundles.
+// The control methods for bundles.
 
-import { base64urlDecode, base64urlEncode } from '@myelin/base'
 import { type FeatureCall, NodeError, parameterFault, quoted } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import { type Endpoint, isEndpoint } from '../bundle/endpoint.ts'
@@ -51,13 +50,11 @@ async function sendBundle(
   params: BundleMethods['bundle-send']['params'],
   call: Call,
 ): Promise<BundleMethods['bundle-send']['result']> {
-  const { to, payload: written, lifetimeMs = lifetimeMsDefault, isReported = false } = params
+  const { to, payload, lifetimeMs = lifetimeMsDefault, isReported = false } = params
   const { node } = await bundlesOf(call)
   const destination: Endpoint = isEndpoint(to)
     ? to
     : (`${nodeOfAgent(call.peers.target(to))}${boxService}` as Endpoint)
-  const payload = base64urlDecode(written)
-  if (payload === undefined) throw parameterFault('payload is not base64url')
   const flags = isReported ? bundleFlags.reportDelivery | bundleFlags.reportDeletion : 0
   const id = await node.send({ destination, payload, lifetimeMs, flags })
   return { id, destination }
@@ -71,7 +68,7 @@ function showBundle({ node }: AgentBundles, id: string): BundleMethods['bundle-s
       `there is no bundle ${quoted(id)} here; list the bundles with: myelin bundle list`,
     )
   }
-  return { bundle, bytes: base64urlEncode(bytes) }
+  return { bundle, bytes }
 }
 
 async function receiveBundle(
@@ -84,7 +81,7 @@ async function receiveBundle(
   const { delivery, done } = await node.collect(endpoint, signal)
   done()
   const { id, source, payload } = delivery
-  return { id, source, payload: base64urlEncode(payload) }
+  return { id, source, payload }
 }
 
 function* described(node: BundleNode): Generator<ControlBundle> {

@@ -2,7 +2,7 @@
 
 import { optional, text } from '@myelin/base/check'
 import {
-  base64url,
+  anyBytes,
   controlTextBytesMax,
   type MethodDeclarations,
   type MethodsOf,
@@ -56,21 +56,25 @@ export const bundleMethods = {
     describes: 'Sends a bundle. `to` is an endpoint, or the id or name of an agent.',
     params: {
       to: shortText,
-      payload: base64url,
+      payload: anyBytes,
       lifetimeMs: optional(milliseconds(bundleLifetimeMsMax)),
       isReported: option,
     },
     result: objectOf<{ readonly id: string; readonly destination: string }>(),
   },
   'bundle-show': {
-    describes: 'Returns a stored bundle. `bytes` is all of it in base64url.',
+    describes: 'Returns a stored bundle. `bytes` is all of it.',
     params: { id: text(2 * controlTextBytesMax) },
-    result: objectOf<{ readonly bundle: ControlBundle; readonly bytes: string }>(),
+    result: objectOf<{ readonly bundle: ControlBundle; readonly bytes: Uint8Array }>(),
   },
   'bundle-receive': {
     describes: 'Takes the oldest bundle for an endpoint of this node, or waits for one.',
     params: { service: optional(shortText), timeoutMs },
-    result: objectOf<{ readonly id: string; readonly source: string; readonly payload: string }>(),
+    result: objectOf<{
+      readonly id: string
+      readonly source: string
+      readonly payload: Uint8Array
+    }>(),
   },
 } as const satisfies MethodDeclarations
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { base64urlDecode, base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
+import { utf8Decode, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { createAgent, localControl } from '@myelin/node'
 import { eventually, verifies } from '@myelin/testkit'
@@ -35,7 +35,7 @@ test('a bundle reaches an agent that was never there with its sender, though the
   await bob.connect(after.id)
   await using control = localControl({ agent: bob, clock: systemClock })
   const received = await control.call('bundle-receive', {})
-  assert.equal(utf8Decode(base64urlDecode(received.payload) ?? new Uint8Array()), 'all well')
+  assert.equal(utf8Decode(received.payload), 'all well')
   assert.equal(received.source, `dtn://${alice.id}/`)
 })
 
@@ -49,7 +49,7 @@ test('an agent without a bundle node says how to have one; one that has it lists
   await using control = localControl({ agent, clock: systemClock })
   const sent = await control.call('bundle-send', {
     to: 'ipn:7.1',
-    payload: base64urlEncode(utf8Encode('x')),
+    payload: utf8Encode('x'),
   })
   const { bundles, addresses } = await control.call('bundles', {})
   assert.match(addresses[0] ?? '', /^\/ip4\/127\.0\.0\.1\/tcp\/\d+\/tcpcl$/)
@@ -58,7 +58,7 @@ test('an agent without a bundle node says how to have one; one that has it lists
     [[sent.id, 'ipn:7.1']],
   )
   const shown = await control.call('bundle-show', { id: sent.id })
-  assert.equal(shown.bundle.bytes, base64urlDecode(shown.bytes)?.length)
+  assert.equal(shown.bundle.bytes, shown.bytes.length)
   assert.match(agent.metrics.text(), /^myelin_bundles_kept 1$/m)
   await assert.rejects(control.call('bundle-show', { id: 'x' }), { code: 'NODE_CONTROL' })
 })

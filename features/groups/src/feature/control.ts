@@ -98,10 +98,6 @@ const calls: MethodCalls<GroupMethods, Call & { readonly running: RunningGroups 
     else await call.running.forget(group)
     return {}
   },
-  'group-forget': async ({ group }, call) => {
-    await call.running.forget(group)
-    return {}
-  },
   'group-propose': async ({ group, question, choices, forMs }, call) =>
     describeBallot(
       await (await call.running.open(group)).ballots.propose(question, { choices, forMs }),

@@ -13,7 +13,7 @@ type Call = CallBasics & {
 }
 
 export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
-  'door/group-state': async ({ group: name }, { running, host }) => {
+  'group-state': async ({ group: name }, { running, host }) => {
     const group = await running.open(name)
     const status = await group.status()
     const { id, suite, epoch, authenticator, charter, members, isMember, isAdmin, gaps } = group
@@ -27,41 +27,41 @@ export const doorCalls: MethodCalls<GroupDoorMethods, Call> = {
     }
     return { id, suite, epoch: Number(epoch), authenticator, gaps, ...roster, ...status }
   },
-  'door/group-invitations': async (_params, { running }) => ({
+  'group-invitations': async (_params, { running }) => ({
     invitations: await running.invitations(),
   }),
-  'door/group-enter': async ({ group, via }, { running, peers, signal }) => ({
+  'group-enter': async ({ group, via }, { running, peers, signal }) => ({
     id: (await running.enter(group, peers.target(via), { signal })).id,
   }),
-  'door/group-renew': async ({ group, ...options }, { running }) => ({
+  'group-renew': async ({ group, ...options }, { running }) => ({
     id: (await running.renew(group, given(options))).id,
   }),
-  'door/group-amend': async ({ group, ...charter }, { running }) => {
+  'group-amend': async ({ group, ...charter }, { running }) => {
     await (await running.open(group)).amend(given(charter))
     return {}
   },
-  'door/group-update': async ({ group }, { running }) => {
+  'group-update': async ({ group }, { running }) => {
     await (await running.open(group)).update()
     return {}
   },
-  'door/group-forget': async ({ group }, { running }) => {
+  'group-forget': async ({ group }, { running }) => {
     await running.forget(group)
     return {}
   },
-  'door/group-publish': async ({ group, type, payload }, { running }) => ({
+  'group-publish': async ({ group, type, payload }, { running }) => ({
     id: await (await running.open(group)).send(type, payload),
   }),
-  'door/group-watch': ({ group }, { running, signal }) =>
+  'group-watch': ({ group }, { running, signal }) =>
     eventFlow(signal, (emit) => watchGroup(running, running.get(group), emit)),
-  'door/group-events': (_params, { running, signal }) =>
+  'group-events': (_params, { running, signal }) =>
     eventFlow<DoorGroupsEvent>(signal, (emit) =>
       running.listen((event) =>
         emit(event.kind === 'joined' ? { ...event, group: event.group.id } : event),
       ),
     ),
-  'door/group-poll': async ({ group, question, ...options }, { running }) =>
+  'group-poll': async ({ group, question, ...options }, { running }) =>
     await (await running.open(group)).ballots.propose(question, options),
-  'door/group-ballots': async ({ group, id }, { running }) => {
+  'group-ballots': async ({ group, id }, { running }) => {
     const all = (await running.open(group)).ballots.list()
     return { ballots: all.filter(({ proposal }) => id === undefined || proposal.id === id) }
   },

@@ -110,59 +110,59 @@ const reference = record({ id: anyText }, 'GroupReference')
 const ballot = objectOf<Ballot>()
 
 export const groupDoorMethods = {
-  'door/group-state': {
+  'group-state': {
     describes: 'Describes a group with its charter, its members and the state of its messages.',
     caller: 'whole',
     params: named,
     result: state,
   },
-  'door/group-invitations': {
+  'group-invitations': {
     describes: 'Lists the open invitations to this agent, each with the cipher suite of its group.',
     caller: 'whole',
     params: {},
     result: record({ invitations: listOf(invitation) }),
   },
-  'door/group-enter': {
+  'group-enter': {
     describes: 'Joins an open group by its id, with the help of the member `via`.',
     caller: 'whole',
     params: { group: shortText, via: shortText },
     result: reference,
   },
-  'door/group-renew': {
+  'group-renew': {
     describes:
       'Creates a new group for the members of an existing one, with another cipher suite or charter. Only admins can do this.',
     caller: 'whole',
     params: { ...named, suite: optional(count), ...charterTerms },
     result: reference,
   },
-  'door/group-amend': {
+  'group-amend': {
     describes: 'Changes the charter of a group. Only admins can do this.',
     caller: 'whole',
     params: { ...named, name: optional(anyText), ...charterTerms },
   },
-  'door/group-update': {
+  'group-update': {
     describes: "Replaces this agent's keys in a group, so that stolen ones decrypt nothing new.",
     caller: 'whole',
     params: named,
   },
-  'door/group-forget': {
+  'group-forget': {
     describes: 'Deletes a group and its keys at this agent. Leave the group first.',
     caller: 'whole',
     params: named,
   },
-  'door/group-publish': {
+  'group-publish': {
     describes: 'Sends a message to all members of a group, and returns its id.',
     caller: 'whole',
     params: { ...named, type: anyText, payload: anyBytes },
     result: record({ id: anyText }, 'GroupPublication'),
   },
-  'door/group-watch': {
+  'group-watch': {
     describes: 'Watches the events of one group and of its ballots from now on.',
     caller: 'whole',
     params: named,
     yields: objectOf<DoorGroupEvent>(),
   },
-  'door/group-events': {
+  'group-events': {
     describes:
       'Watches the invitations to this agent, their refusals and withdrawals, and the groups that it joins.',
     caller: 'whole',
@@ -177,7 +177,7 @@ export const groupDoorMethods = {
       'GroupsEvent',
     ) as Check<DoorGroupsEvent>,
   },
-  'door/group-poll': {
+  'group-poll': {
     describes:
       'Asks the members of a group to vote, and returns the ballot with its list of voters.',
     caller: 'whole',
@@ -189,7 +189,7 @@ export const groupDoorMethods = {
     },
     result: ballot,
   },
-  'door/group-ballots': {
+  'group-ballots': {
     describes:
       'Lists the ballots of a group with their signed votes, or only the one with this `id`.',
     caller: 'whole',

@@ -180,7 +180,6 @@ export const groupMethods = {
     params: { ...named, timeoutMs: milliseconds(controlTimeoutMsMax) },
     result: record({ message: optional(message) }),
   },
-  'group-forget': { describes: 'Deletes a group and its keys at this agent.', params: named },
 } as const satisfies MethodDeclarations
 
 export type GroupMethods = MethodsOf<typeof groupMethods>

@@ -100,7 +100,7 @@ test('agents in three processes talk in a group; one is killed and catches up, o
 
   await a.run('group', 'promote', group, ids[1] ?? '')
   await eventually(async () => (await again.call('group-list', {})).groups[0]?.isAdmin)
-  await again.call('door/group-amend', { group, admins: ids.slice(0, 1) })
+  await again.call('group-amend', { group, admins: ids.slice(0, 1) })
   a.running?.kill('SIGKILL')
   const { hasQuorum } = await b.run('group', 'elect', group, ids[1] ?? '')
   const { members: left } = await b.run('group', 'members', group)

@@ -1,7 +1,7 @@
 // A worker whose handler is a program at the door, or the command `myelin work`.
 
 import { readReason, type Timer } from '@myelin/base'
-import { type CallBasics, NodeError, perConnection, reasonOfFault } from '@myelin/feature'
+import { type CallBasics, perConnection, reasonOfFault } from '@myelin/feature'
 import type { Lease } from '../backend.ts'
 import { closed, type JobError, jobError } from '../errors.ts'
 import type { RunningJob } from '../handler.ts'
@@ -251,7 +251,7 @@ export class ProgramWorker {
 
   /** The channel has closed. A program that has begun to drain was stopped on purpose, however it ends. */
   async #leave(): Promise<void> {
-    const isLost = !this.#isClosing && hasHungUp(this.#call)
+    const isLost = !this.#isClosing && this.#call.connection.aborted
     this.#isClosing = true
     this.#stop({})
     for (const news of this.#news.splice(0))
@@ -266,9 +266,4 @@ export class ProgramWorker {
     this.#own.workers.delete(this.#number)
     this.#wake?.()
   }
-}
-
-/** The control socket ends the channels of a caller that has gone, with this error, before its connection. */
-function hasHungUp({ connection, signal: { reason } }: ProgramCall): boolean {
-  return connection.aborted || (reason instanceof NodeError && reason.code === 'NODE_CONTROL')
 }

@@ -13,15 +13,11 @@ import {
 } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
-import type { VaultChange } from '../changes.ts'
-import { isThere } from '../entry-value.ts'
-import { unreadable } from '../errors.ts'
 import type { VaultRight } from '../rights/rules.ts'
 import type { ListedVault, VaultOffer, Vaults } from './agent-vaults.ts'
-import { decodeControlValue, encodeControlValue } from './control-value.ts'
-import { doorCalls } from './door-calls.ts'
-import type { ControlVault, ControlVaultOffer } from './door-protocol.ts'
-import type { ControlVaultChange, VaultMethods } from './protocol.ts'
+import { encodeControlValue } from './control-value.ts'
+import { doorCalls, nameOf } from './door-calls.ts'
+import type { ControlVault, ControlVaultOffer, VaultMethods } from './protocol.ts'
 import { vaultMethods } from './protocol.ts'
 import { storeChanges, tryChanges } from './vault-import.ts'
 
@@ -29,9 +25,9 @@ type Call = FeatureCall<Vaults>
 
 const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   ...doorCalls,
-  'door/vault-open': async ({ vault: name }, call) =>
+  'vault-open': async ({ vault: name }, call) =>
     await describeOpen(name, await call.running.open(name), call),
-  'door/vault-status': async ({ vault: name, withCursor }, call) => {
+  'vault-status': async ({ vault: name, withCursor }, call) => {
     const vault = await call.running.get(name)
     const { id, founder, isReadable, size } = vault
     const members = [...vault.members()].map(([agent, rules]) => ({ agent, rules }))
@@ -64,7 +60,7 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     return {}
   },
   'vault-resume': async ({ vault }, call) => ({ wasHeld: await call.running.release(vault) }),
-  'vault-get': async ({ vault: name, key }, call) => {
+  'vault-export': async ({ vault: name, key }, call) => {
     const vault = await call.running.get(name)
     if (vault.isReadable && vault.lacks.of(key) === 'content') return awaiting(vault)
     const [value, { updates, order }] = [vault.get(key), vault.listedUpdates(key)]
@@ -78,47 +74,9 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
   'vault-keys': async ({ vault: name, prefix, ...page }, call) => ({
     keys: (await call.running.get(name)).keys(prefix, page),
   }),
-  'vault-set': async ({ vault: name, key, value }, call) => {
-    const vault = await call.running.get(name)
-    if (value !== undefined) {
-      await vault.set(key, decodeControlValue(value))
-      return {}
-    }
-    const wasThere = vault.isReadable && isThere(vault.replica.entries.changesOf(key))
-    await vault.delete(key)
-    return { wasThere }
-  },
   'vault-import': async ({ vault: name, changes, isTrial }, call) => {
     await (isTrial ? tryChanges : storeChanges)(await call.running.get(name), changes)
     return {}
-  },
-  'vault-add': async ({ vault: name, key, amount }, call) => {
-    const vault = await call.running.get(name)
-    await vault.add(key, Number(amount))
-    return { value: encodeControlValue(vault.get(key)) }
-  },
-  'vault-history': async ({ vault: name, key }, call) => {
-    const changes = (await call.running.get(name)).history(key)
-    return { changes: changes.map((change) => describeChange(change, call)) }
-  },
-  'vault-conflicts': async ({ vault: name, prefix }, call) => {
-    const found = (await call.running.get(name)).conflicts(prefix)
-    return { conflicts: found.map((one) => ({ ...describeChange(one, call), reason: one.reason })) }
-  },
-  'vault-changes': async ({ vault: name, prefix = '', next, timeoutMs, ...start }, call) => {
-    const { feed, isReadable } = await call.running.get(name)
-    if (!isReadable) throw unreadable()
-    const after = start.from === 'reset' ? '' : start.after
-    const begin = () => (start.from === 'first' ? feed.pages.first() : feed.pages.bookmark(after))
-    const from = next === undefined ? begin() : feed.pages.decode(next)
-    const limit = AbortSignal.any([call.signal, timeoutSignal(timeoutMs)])
-    const page = await feed.next(from, prefix, limit)
-    if (feed.isClosed) throw new NodeError('NODE_VAULT', `the vault ${quoted(name)} was closed`)
-    const changes = page.changes.map(({ amount, cursor, kind, ...change }) => {
-      const described = { ...describeChange({ ...change, kind: 'set' }, call), kind, cursor }
-      return amount === undefined ? described : { ...described, amount }
-    })
-    return { changes, next: feed.pages.encode(page.next) }
   },
   'vault-permit': async (params, call) => {
     const { vault: name, agent: written, rights, prefix, except, purpose, forMs, rules } = params
@@ -235,14 +193,4 @@ function awaiting({
   lack,
 }: ListedVault['vault']): Pick<ControlVault, 'isAwaitingContent' | 'lack'> {
   return { ...(lack && { lack }), ...(lack === 'content' && { isAwaitingContent: true }) }
-}
-
-function describeChange(change: VaultChange, call: Call): ControlVaultChange {
-  const { key, kind, value, by, atMs } = change
-  const described = { key, kind, by, byName: nameOf(by, call), atMs }
-  return value === undefined ? described : { ...described, value: encodeControlValue(value) }
-}
-
-function nameOf(id: AgentId, call: Call): string {
-  return id === call.host.fabric.id ? call.host.fabric.name : call.peers.nameOf(id)
 }

@@ -14,8 +14,8 @@ import type { Change } from '../batches/content.ts'
 import { bytesWithFloats, fromForeign } from '../batches/foreign-values.ts'
 import type { VaultTransaction } from '../transaction.ts'
 import type { Vault } from '../vault.ts'
-import type { Locked, Placed, Staged } from './door-protocol.ts'
 import { fromExact } from './exact-values.ts'
+import type { Locked, Placed, Staged } from './protocol.ts'
 
 interface OpenTransaction {
   readonly vault: Vault

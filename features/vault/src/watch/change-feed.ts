@@ -50,10 +50,15 @@ export class ChangeFeed {
     return this.#isClosed
   }
 
-  changes({ prefix = '', after, signal }: VaultChangesOptions): AsyncGenerator<WatchedVaultChange> {
+  /** With `isFromFirst`, it begins with the first change that the copy has. */
+  changes(
+    { prefix = '', after, signal }: VaultChangesOptions,
+    isFromFirst = false,
+  ): AsyncGenerator<WatchedVaultChange> {
     if (typeof prefix !== 'string') throw new VaultError('VAULT_INPUT', 'a prefix is a string')
     // The body of a generator would run only at the first `next`.
-    const from = this.#isClosed ? { position: undefined } : this.pages.bookmark(after)
+    const begin = () => (isFromFirst ? this.pages.first() : this.pages.bookmark(after))
+    const from = this.#isClosed ? { position: undefined } : begin()
     return stoppable((ended) => this.#follow(from, prefix, ended), signal)
   }
 

@@ -1,14 +1,7 @@
 // Reads the changes of a vault page by page. All state of a reader is in its bookmark, so a slow one
-// costs nothing, and one in another process needs nothing here between its calls.
+// costs nothing.
 
-import {
-  base64urlDecode,
-  base64urlEncode,
-  type Clock,
-  emptyBytes,
-  utf8Decode,
-  utf8Encode,
-} from '@myelin/base'
+import type { Clock } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { withSource } from '../batches/foreign-values.ts'
 import type { VaultChange } from '../changes.ts'
@@ -84,27 +77,6 @@ export class ChangePages {
   first(): Bookmark {
     const lenientTo = this.#parts.replica.journal.endWithEra().place
     return { position: { place: 0, step: 0 }, lenientTo }
-  }
-
-  /** A bookmark as base64url, for a reader in another process. */
-  encode({ position, ...rest }: Bookmark): string {
-    // Steps from before the journal have no cursor, so its first era vouches for them.
-    const { journal } = this.#parts.replica
-    const isOld = position !== undefined && journal.eraAt(position) === undefined
-    const vouched = isOld ? journal.endWithEra() : position
-    const cursor = vouched === undefined ? '' : this.#cursorAt(vouched)
-    return base64urlEncode(utf8Encode(JSON.stringify({ ...rest, cursor, position })))
-  }
-
-  /** One of another copy, or one that is malformed, begins with a reset. */
-  decode(encoded: string): Bookmark {
-    try {
-      const { cursor, ...bookmark } = JSON.parse(
-        utf8Decode(base64urlDecode(encoded) ?? emptyBytes) ?? '',
-      )
-      if (this.bookmark(String(cursor)).position !== undefined) return bookmark
-    } catch {}
-    return { position: undefined }
   }
 
   read(from: Bookmark, prefix: string): ChangePage {

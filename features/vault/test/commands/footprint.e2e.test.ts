@@ -6,11 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { base64urlEncode } from '@myelin/base'
 import { connectControl } from '@myelin/daemon/control'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
 import { verifies } from '@myelin/testkit'
-import { encodeMsgpack } from '@myelin/wire'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-footprint-'))
 after(() => rmSync(folder, { recursive: true }))
@@ -30,7 +28,7 @@ test('an agent with a busy vault needs less than 200 MB, and hardly any processo
   const [, pid = ''] = /pid=(\d+)/.exec(await agent.line(/agent-started/)) ?? []
   await using control = await connectControl(join(folder, '.myelin'))
   await control.call('vault-create', { vault: 'notes' })
-  const value = base64urlEncode(encodeMsgpack('what an agent has found out '.repeat(10)))
+  const value = 'what an agent has found out '.repeat(10)
   for (let i = 0; i < changes; i += 25)
     await Promise.all(
       Array.from({ length: 25 }, (_, at) =>

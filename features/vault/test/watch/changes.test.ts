@@ -314,7 +314,7 @@ test('a reader from the start of a copy without a journal ends on the entries', 
   meet(alice, bob)
   const old = backupOf(store)
   const { pages } = openAlice(old).feed
-  const { changes } = pages.read(pages.decode(pages.encode(pages.first())), '')
+  const { changes } = pages.read(pages.first(), '')
   assert.deepEqual(
     changes.map(({ key, value }) => [key, value]),
     [

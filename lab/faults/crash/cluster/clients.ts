@@ -2,7 +2,7 @@
 // told. Whether that makes sense is judged afterwards.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { base64urlDecode, base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
+import { utf8Decode, utf8Encode } from '@myelin/base'
 import {
   checkHistory,
   drawHistory,
@@ -86,7 +86,7 @@ export class Clients {
         : { kind: 'cas', key, from: seen.value, to }
     const params = {
       key,
-      value: base64urlEncode(utf8Encode(to)),
+      value: utf8Encode(to),
       ...(seen !== undefined && { if: seen.revision }),
     }
     const calledAt = performance.now()
@@ -112,8 +112,7 @@ export class Clients {
   }
 }
 
-const textOf = (value: string): string =>
-  utf8Decode(base64urlDecode(value) ?? new Uint8Array()) ?? ''
+const textOf = (value: Uint8Array): string => utf8Decode(value) ?? ''
 
 function pick<Item>(items: readonly Item[]): Item {
   return items[Math.floor(Math.random() * items.length)] as Item

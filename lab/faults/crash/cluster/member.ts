@@ -40,7 +40,7 @@ export class ClusterMember {
     return this.#parts.machine
   }
 
-  /** The connection to its control socket. Undefined while the process is gone. */
+  /** The connection to its door. Undefined while the process is gone. */
   get control(): Control | undefined {
     return this.#control?.isOpen === true ? this.#control : undefined
   }

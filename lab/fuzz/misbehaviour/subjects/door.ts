@@ -2,6 +2,7 @@
 
 import { connect, type Socket } from 'node:net'
 import { utf8Encode } from '@myelin/base'
+import { programCalls } from '@myelin/fixtures/agents/door-world'
 import { doorPath } from '../../../../packages/door/src/protocol/door-address.ts'
 import {
   encodeFrame,
@@ -9,7 +10,6 @@ import {
   FrameReader,
   op,
 } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../../runtime/daemon/src/door/door-offers.ts'
 import { jsonText } from '../extremes.ts'
 import type { Scene } from '../scene.ts'
 import { type OpenSubject, some } from '../subject.ts'
@@ -70,7 +70,7 @@ export const openDoor: OpenSubject = async (scene) => {
       program.write({ op: code, peer, type, options, payload, ...numbers })
     },
   }))
-  const calls = [...(await doorOffers()).keys()].map((method) => ({
+  const calls = [...(await programCalls()).keys()].map((method) => ({
     target: `call ${method}`,
     weight: method === 'join' ? 2 : 0.5,
     send: () => {

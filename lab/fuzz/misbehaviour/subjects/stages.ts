@@ -3,7 +3,7 @@
 import { systemClock as clock } from '@myelin/base/system'
 import { registerBytes } from '@myelin/feature'
 import type { StageList } from '../../../../features/stages/src/survey.ts'
-import { localControl } from '../../../../runtime/daemon/src/control/control-server.ts'
+import { localControl } from '../../../../runtime/daemon/src/control/local-control.ts'
 import type { Actor } from '../scene.ts'
 import { inTheEnd, type OpenSubject } from '../subject.ts'
 

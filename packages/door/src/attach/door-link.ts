@@ -96,7 +96,11 @@ export class DoorLink {
     {
       program = '',
       ...options
-    }: { readonly isExact?: true; readonly program?: string | undefined } = {},
+    }: {
+      readonly isExact?: true
+      readonly key?: string
+      readonly program?: string | undefined
+    } = {},
   ): Promise<DoorFrame> {
     return this.ask(
       {
@@ -255,7 +259,7 @@ export const notTaken = {
 
 /** The error of a `fail` or `cancel`. */
 export function errorOf({ payload }: DoorFrame): MyelinError {
-  const fault = readFault(payload)
+  const fault = readFault(payload, payload.length)
   const { code, message, kind } = fault
   const classes = { FABRIC: FabricError, NODE: NodeError, SESSION: SessionError }
   const Class = classes[code.split('_')[0] as keyof typeof classes] ?? MyelinError

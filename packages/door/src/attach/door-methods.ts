@@ -7,22 +7,33 @@ import { type DoorFrame, op, packedFlag } from '../protocol/door-frame.ts'
 import { doorCreditBytes } from '../protocol/limits.ts'
 import { type DoorLink, tooOld } from './door-link.ts'
 
+/** For a program, whose agent may be older than it. */
 export function methodsAt<Methods extends MethodTypes<Methods>>(
+  link: DoorLink,
+): DoorMethods<Methods> {
+  const { call, follow } = linkMethods<Methods>(link)
+  return {
+    call: (method, params, signal) => call(method, params, signal).catch(explain),
+    follow: (method, params, signal) => follow(method, params, signal).catch(explain),
+  }
+}
+
+export function linkMethods<Methods extends MethodTypes<Methods>>(
   link: DoorLink,
 ): DoorMethods<Methods> {
   const frameOf = (code: number, type: string, params: object) => ({
     op: code,
     flags: packedFlag,
-    type: type.replace(/^door\//, ''),
+    type,
     payload: pack(params),
   })
   return {
     call: async (method, params, signal) =>
-      resultOf(await link.ask(frameOf(op.call, method, params), { signal }).catch(explain)),
+      resultOf(await link.ask(frameOf(op.call, method, params), { signal })),
     follow: async (method, params, signal) => {
       const { frames, take, endWith } = frameQueue(link)
       const opening = link.open(frameOf(op.follow, method, params), { signal, take })
-      endWith((await opening.catch(explain)).ended)
+      endWith((await opening).ended)
       return (async function* () {
         for await (const frame of frames) yield resultOf(frame)
       })()

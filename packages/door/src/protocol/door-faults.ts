@@ -1,6 +1,7 @@
 // The errors of the door, as programs and this agent see them.
 
 import {
+  describeError,
   type ErrorReason,
   MyelinError,
   parseBoundedJson,
@@ -31,6 +32,14 @@ export function describeFault(error: unknown): DoorFault {
   return { code: 'NODE_DOOR', message: 'the agent failed; its log says why', kind: 'fatal' }
 }
 
+/** A command can read the home, so nothing is kept from it. */
+export function describeWholeFault(error: unknown): DoorFault {
+  if (!(error instanceof MyelinError))
+    return { code: 'INTERNAL', message: describeError(error), kind: 'fatal' }
+  const { code, message, kind } = error
+  return { code, message, kind, ...readReason(error) }
+}
+
 export function misuse(message: string, why?: ErrorReason): NodeError {
   return new NodeError('NODE_DOOR', message, { kind: 'usage', ...why })
 }
@@ -59,13 +68,13 @@ export function failureOf(payload: Uint8Array, isExact: boolean): Error {
 }
 
 /** Reads the payload of a `fail` frame. It comes from a program, so it may be anything. */
-export function readFault(payload: Uint8Array): DoorFault {
+export function readFault(payload: Uint8Array, lengthMax = messageLengthMax): DoorFault {
   const written = payload.length > doorCallBytesMax ? undefined : utf8Decode(payload)
   const parsed = parseBoundedJson(written ?? '')
   const value = parsed.ok ? parsed.value : undefined
   const { code, message, kind } = (value ?? {}) as Partial<Record<keyof DoorFault, unknown>>
   const text = (one: unknown, other: string) =>
-    typeof one === 'string' ? one.slice(0, messageLengthMax) : other
+    typeof one === 'string' ? one.slice(0, lengthMax) : other
   return {
     code: text(code, 'PROGRAM'),
     message: text(message, 'the program failed'),

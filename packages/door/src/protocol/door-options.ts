@@ -41,6 +41,7 @@ export interface DoorOptions {
   hello: {
     readonly version: number
     readonly isExact?: boolean | undefined
+    readonly key?: string | undefined
     readonly types?: string[] | undefined
     readonly peers?: string[] | undefined
   }
@@ -91,7 +92,7 @@ const path = optional(oneOf('auto', 'circuit'))
 const credit = { credit: optional(whole(0, doorCreditBytesMax)) }
 const timeoutMs = optional(whole(1, controlTimeoutMsMax))
 
-/** The options of an anycast, which the control socket has too. */
+/** The options of an anycast, which its methods have too. */
 export const anycastChecks = {
   balance: optional(oneOf(...balances)),
   key: optional(shortText),
@@ -113,6 +114,7 @@ const schemas: { readonly [Name in keyof DoorOptions]: Schema<DoorOptions[Name]>
   hello: {
     version: whole(1, 255),
     isExact: option,
+    key: optional(shortText),
     types: optional(listOf(shortText, doorPatternsMax)),
     peers: optional(listOf(shortText, doorPatternsMax)),
   },

@@ -45,8 +45,8 @@ export const doorUnreadBytesMax = 64 * mib
 /** Channels, streams and pending calls of one program. */
 export const doorEntriesMax = 65_536
 
-/** Programs at one door. */
-export const doorProgramsMax = 256
+/** Programs and commands at one door. */
+export const doorProgramsMax = 1024
 
 /** Frames that are written in one turn are gathered in blocks of this size. */
 export const doorBlockBytes = 64 * kib

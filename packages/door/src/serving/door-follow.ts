@@ -24,7 +24,7 @@ export async function call(frame: DoorFrame, parts: ProgramParts): Promise<Answe
     const result = refuseFlow(frame.type, await method.run(isOpen ? stop.signal : parts.signal))
     // The program may have lost the right while it waited.
     method.check()
-    return { payload: method.encode(result) }
+    return { payload: method.encode(result), upgrade: method.upgrade }
   } finally {
     if (isOpen && !stop.signal.aborted) parts.forget(frame.id)
   }

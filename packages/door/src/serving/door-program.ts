@@ -3,9 +3,9 @@
 
 import { describeError, hexEncode, type Logger, MyelinError } from '@myelin/base'
 import { systemRandom } from '@myelin/base/system'
-import type { ByteStream } from '@myelin/transport'
+import type { ByteStream, ByteStreamHandlers } from '@myelin/transport'
 import { Buffer } from '#platform'
-import { describeFault, misuse } from '../protocol/door-faults.ts'
+import { describeFault, describeWholeFault, misuse } from '../protocol/door-faults.ts'
 import {
   agentNumberMin,
   type DoorFrame,
@@ -32,6 +32,7 @@ import { runDeclared } from './feature-operations.ts'
 import { inbox, listen, subscribe } from './incoming.ts'
 import type { NarrowedAgent } from './narrowed-agent.ts'
 import { type Answer, publish, send } from './outgoing.ts'
+import type { Upgrade } from './permitted-method.ts'
 import { Posts } from './posts.ts'
 import type { Entry, ProgramParts } from './program-parts.ts'
 import { Questions } from './questions.ts'
@@ -43,6 +44,8 @@ export interface DoorProgramParts {
   readonly readWaiting?: ReadWaiting | undefined
   /** What the answer to `hello` announces beyond what every door can do. */
   readonly extensions?: readonly string[]
+  /** Called with the `key` of a first `hello`, which makes the program a command. Throws if it is wrong. */
+  admitCommand?(key: string): void
   /** Called at the first `hello`. A connection that only probes the socket sends none. */
   onGreeted?(): void
   /** Called with the id of the program: a new one, or that of its earlier connection. */
@@ -113,6 +116,9 @@ export class DoorProgram {
   readonly #questions = new Questions()
   #parts: Parts | undefined
   #program = ''
+  #describe = describeFault
+  /** Gets the bytes once a method has taken the connection over. */
+  #upgraded: ByteStreamHandlers | undefined
   /** Bytes of the program's operations that are not done, and of those whose credit it has not got back. */
   #openBytes = 0
   #doneBytes = 0
@@ -123,10 +129,13 @@ export class DoorProgram {
     this.#frames = new FrameReader(given.readWaiting)
     this.#output = new DoorOutput(stream)
     stream.attach({
-      data: (chunk) => this.#data(chunk),
-      drain: () => stream.resume(),
-      end: () => this.close(),
-      closed: () => this.#left(),
+      data: (chunk) => (this.#upgraded ? this.#upgraded.data(chunk) : this.#data(chunk)),
+      drain: () => (this.#upgraded ? this.#upgraded.drain() : stream.resume()),
+      end: () => (this.#upgraded ? this.#upgraded.end() : this.close()),
+      closed: () => {
+        this.#upgraded?.closed()
+        this.#left()
+      },
     })
   }
 
@@ -202,6 +211,7 @@ export class DoorProgram {
         (answer) => {
           this.#done(bytes)
           if (id !== 0) this.#output.write({ op: op.answer, id, ...answer })
+          if (answer?.upgrade !== undefined) this.#upgrade(answer.upgrade)
         },
         (error) => {
           this.#done(bytes)
@@ -209,6 +219,12 @@ export class DoorProgram {
         },
       )
       .catch(this.#refuse)
+  }
+
+  #upgrade(upgrade: Upgrade): void {
+    this.#output.flush()
+    this.#upgraded = upgrade(this.#stream)
+    if (this.#gone.signal.aborted) this.#upgraded.closed()
   }
 
   /** Returns the window a part at a time, so that it costs few frames. */
@@ -222,11 +238,12 @@ export class DoorProgram {
 
   #hello({ id, type: earlier, options }: DoorFrame): void {
     const { agent } = this.#given
-    const { version, types, peers, isExact = false } = readOptions('hello', options)
+    const { version, key, types, peers, isExact = false } = readOptions('hello', options)
     if (version !== doorVersion)
       throw misuse(`the agent speaks version ${doorVersion} of the protocol, not ${version}`)
     if (!/^([0-9a-f]{32})?$/.test(earlier))
       throw misuse('the type of hello must be empty, or the "program" of an earlier answer')
+    if (key !== undefined) this.#admitCommand(key)
     // What the program has sent before leaves under the rights that it had then.
     this.#parts?.posts.flush()
     if (this.#parts === undefined) this.#given.onGreeted?.()
@@ -252,6 +269,13 @@ export class DoorProgram {
       program: this.#program,
     }
     this.#output.write({ op: op.answer, id, peer: agentId, ...json(greeting) })
+  }
+
+  #admitCommand(key: string): void {
+    if (this.#parts !== undefined || this.#given.admitCommand === undefined)
+      throw misuse('only the first hello at the socket of a home can have a key')
+    this.#given.admitCommand(key)
+    this.#describe = describeWholeFault
   }
 
   /** Ends the channels and streams to which the program has lost the right. */
@@ -309,11 +333,12 @@ export class DoorProgram {
 
   /** Without a number, the names tell the program which of its messages failed. */
   #fail(id: number, error: unknown, { peer, type }: Partial<DoorFrame> = {}): void {
-    if (!(error instanceof MyelinError) && !this.#gone.signal.aborted)
+    const isHidden = !(error instanceof MyelinError) && this.#describe === describeFault
+    if (isHidden && !this.#gone.signal.aborted)
       this.#given.logger.log('warn', 'door-operation-failed', { reason: describeError(error) })
     const isNamed = id === 0 && peer !== undefined && type !== undefined
     const names = isNamed ? { peer: shortened(peer), type: shortened(type) } : {}
-    this.#output.write({ op: op.fail, id, ...names, ...json(describeFault(error)) })
+    this.#output.write({ op: op.fail, id, ...names, ...json(this.#describe(error)) })
   }
 
   #left(): void {

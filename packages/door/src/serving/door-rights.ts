@@ -1,5 +1,5 @@
 // What a program may do through the door: which message types it may use, and with which peers.
-// Rights can only be narrowed. Pure.
+// Limits can only be added. Pure.
 
 import { redactAddresses } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
@@ -19,6 +19,7 @@ export class DoorRights {
   /** A type has to fit a pattern of each list. */
   readonly #types: (readonly string[])[] = []
   #peers: ReadonlySet<AgentId> | undefined
+  #hasKey = false
 
   constructor(standing: 'owner' | 'shared') {
     this.#hasStartedAgent = standing === 'owner'
@@ -26,7 +27,17 @@ export class DoorRights {
 
   /** Whether the program owns the agent, so that it may also change the trust store. */
   get isOwner(): boolean {
-    return this.#hasStartedAgent && !this.isNarrowed
+    return (this.#hasStartedAgent || this.#hasKey) && !this.isNarrowed
+  }
+
+  /** Whether the program is a command: an owner that may call every method. */
+  get isCommand(): boolean {
+    return this.#hasKey && !this.isNarrowed
+  }
+
+  /** The program has shown the key of the home. */
+  admitCommand(): void {
+    this.#hasKey = true
   }
 
   /** Whether some types or peers are shut out, and with them what concerns the whole agent. */

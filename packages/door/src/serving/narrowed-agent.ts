@@ -332,7 +332,7 @@ export class NarrowedAgent {
     return undefined
   }
 
-  /** The method of the control socket that a frame asks for. */
+  /** The method that a frame asks for. */
   method(asked: AskedCall, connection: AbortSignal): PermittedMethod {
     return this.#parts.method(asked, connection)
   }

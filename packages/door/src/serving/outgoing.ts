@@ -5,6 +5,7 @@ import { describeReceipt } from '../protocol/control-receipt.ts'
 import { misuse } from '../protocol/door-faults.ts'
 import { cancellableFlag, type DoorFrame, json } from '../protocol/door-frame.ts'
 import { readOptions } from '../protocol/door-options.ts'
+import type { Upgrade } from './permitted-method.ts'
 import type { ProgramParts } from './program-parts.ts'
 
 /** What the program gets back. Nothing means that it has been done. */
@@ -13,6 +14,7 @@ export interface Answer {
   readonly type?: string
   readonly options?: string
   readonly payload?: Uint8Array
+  readonly upgrade?: Upgrade | undefined
 }
 
 export const send = cancellable(sendMessage)

@@ -6,7 +6,7 @@ import { namingField } from '@myelin/wire/values'
 import { parameterFault } from '../control/faults.ts'
 import type { CallValues } from '../control/methods.ts'
 import { readJson, toJsonForm } from './json-form.ts'
-import { Packed, pack, requireReadable, unpack, unpackAround } from './packed-form.ts'
+import { Packed, pack, packResult, requireReadable, unpack, unpackAround } from './packed-form.ts'
 
 type Params = Readonly<Record<string, unknown>>
 
@@ -37,7 +37,7 @@ export function packedCall(payload: Uint8Array, passesOn?: string): CallForm {
       return new Packed(bytes)
     },
   }
-  return { params, values, encode: pack }
+  return { params, values, encode: packResult }
 }
 
 /** For callers that do not speak MessagePack. */

@@ -13,6 +13,5 @@
 export type { ItemOf } from '@myelin/command'
 export { type CallForm, jsonCall, packedCall, plainValues } from './call-form.ts'
 export { begin, isFlow, refuseFlow } from './flow.ts'
-export { type FlowMethods, FlowPages, flowSchemas, followPages } from './flow-pages.ts'
-export { fromJsonForm, packJsonForm, readJson, toJsonForm } from './json-form.ts'
+export { readJson, toJsonForm } from './json-form.ts'
 export { pack, unpack } from './packed-form.ts'

@@ -65,11 +65,6 @@ export function fromJsonForm(value: unknown): unknown {
   throw parameterFault(`an object with the only member "${tag}" is malformed; ${mend}`)
 }
 
-/** Another form of the same value. Floats and control characters take much less room in it. */
-export function packJsonForm(form: unknown): unknown {
-  return { $msgpack: base64Encode(pack(fromJsonForm(form))) }
-}
-
 /** Parses the JSON of another program, whose integers may have 64 bits. Throws `NODE_CONTROL`. */
 export function readJson(text: string): unknown {
   if (isJsonTooDeep(text)) throw parameterFault(`JSON can be at most ${jsonDepthMax} deep`)

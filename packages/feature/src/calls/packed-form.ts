@@ -83,8 +83,17 @@ export function unpackAround(packed: Packed, name: string | undefined): unknown 
 
 /** Unlike `encodeMsgpack`, it keeps -0 and leaves out members that are undefined. */
 export function pack(value: unknown): Uint8Array {
+  return packed(value, false)
+}
+
+/** A result can quote a text that was cut inside a character. That must not fail a call which has taken effect. */
+export function packResult(value: unknown): Uint8Array {
+  return packed(value, true)
+}
+
+function packed(value: unknown, isResult: boolean): Uint8Array {
   const writer = new ByteWriter(64)
-  write(writer, value ?? null, 0)
+  write(writer, value ?? null, 0, isResult)
   return writer.view()
 }
 
@@ -98,10 +107,10 @@ function unreadable(fault: string): Error {
   return parameterFault(`the MessagePack cannot be read (${fault})${rule}`)
 }
 
-function write(writer: ByteWriter, value: unknown, depth: number): void {
+function write(writer: ByteWriter, value: unknown, depth: number, isResult: boolean): void {
   if (depth > depthMax) throw parameterFault(`a call can carry at most ${depthMax} levels`)
-  if (typeof value === 'string' && value.isWellFormed()) {
-    const bytes = utf8Encode(value)
+  if (typeof value === 'string' && (isResult || value.isWellFormed())) {
+    const bytes = utf8Encode(value.toWellFormed())
     writeLength(writer, bytes.length, 0xa0, 0xda).put(bytes)
   } else if (typeof value === 'number') writeNumber(writer, value)
   else if (typeof value === 'boolean') writer.u8(value ? 0xc3 : 0xc2)
@@ -109,13 +118,13 @@ function write(writer: ByteWriter, value: unknown, depth: number): void {
   else if (value instanceof Packed) writer.put(value.bytes)
   else if (Array.isArray(value)) {
     writeLength(writer, value.length, 0x90, 0xdc)
-    for (const item of value) write(writer, item, depth + 1)
+    for (const item of value) write(writer, item, depth + 1, isResult)
   } else if (isPlainObject(value)) {
     const keys = Object.keys(value).filter((key) => value[key] !== undefined)
     writeLength(writer, keys.length, 0x80, 0xde)
     for (const key of keys) {
-      write(writer, key, depth)
-      write(writer, value[key], depth + 1)
+      write(writer, key, depth, isResult)
+      write(writer, value[key], depth + 1, isResult)
     }
   } else if (isLeaf(value)) writer.put(encodeMsgpack(value))
   else throw unfit(value)

@@ -35,7 +35,7 @@ export interface Member {
   readonly returns?: string
 }
 
-/** Methods by name. Programs know `door/NAME` as `NAME`, which lets them have another form than commands. */
+/** Methods by name. */
 export type MethodDeclarations = Readonly<Record<string, MethodDeclaration>>
 
 /** The types of the parameters and the result of each method. */

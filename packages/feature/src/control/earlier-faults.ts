@@ -1,5 +1,5 @@
 // A running agent of 0.4.0 sends no reason with an error. This gives its fixed texts the reasons on
-// which commands and attached programs decide, and does the same for the error with which an attached
+// which attached programs decide, and does the same for the error with which an attached
 // worker of 0.4.0 ends a job. Delete it when such agents and programs are refused.
 
 import { type ErrorReason, readReason } from '@myelin/base'
@@ -9,8 +9,6 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   [/^there is no call /, 'unknown_method'],
   [/^\S+ has no parameter /, 'unknown_parameter'],
   [/^\S+: (?<name>\w+) must be /, 'invalid_parameter'],
-  [/^there is no feature /, 'unknown_feature'],
-  [/; start it with: myelin up$/, 'not_running'],
   [/^the wait ".*" takes only /, 'no_such_choice'],
   [/\bjob\.(?:step|sleep|receive|child) needs a newer agent; /, 'needs_steps'],
   [/ (?:is|was) closed$/, 'closed'],

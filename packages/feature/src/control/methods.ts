@@ -1,4 +1,4 @@
-// The methods that a feature adds to the control socket, through which commands and programs in
+// The methods that a feature adds to the door, through which commands and programs in
 // other languages use it.
 
 import type { Duplex } from 'node:stream'
@@ -24,12 +24,6 @@ export interface PeerLookup {
   any(written: string): AgentId | undefined
   /** The name in the trust store, or the agent's own. Empty if neither is known. */
   nameOf(agent: AgentId): string
-}
-
-/** The two directions of a connection that has left the control protocol. */
-export interface RawLines {
-  /** Takes each further line of the caller, without its newline. The bytes are valid during the call. */
-  take(line: Uint8Array): void
 }
 
 /**
@@ -67,12 +61,9 @@ export interface CallBasics {
     work: (signal: AbortSignal) => Promise<Value>,
   ): Promise<Value>
   /**
-   * Hands the connection over to another protocol of lines, after the answer to this call. The socket
-   * goes on splitting and bounding the lines, and writes those of one turn together. Undefined for a
-   * call without a connection.
+   * Hands a command's connection over to another protocol, behind the answer to this call. The caller has to wait
+   * for that answer before it sends more. Undefined for any other call.
    */
-  readonly takeOver?: ((lines: RawLines) => { write(line: string): void; end(): void }) | undefined
-  /** Hands over the bare bytes, with backpressure. The caller has to wait for the answer before it sends them. */
   readonly upgrade?: ((take: (socket: Duplex) => void) => void) | undefined
 }
 

@@ -30,7 +30,7 @@ export function keepTypesForFeatures(registry: Registry, types: readonly string[
   declared.set(registry, new Set(types))
 }
 
-/** Programs at the door, the control socket or a bridge can neither send nor receive such a type. */
+/** Programs, commands and bridges can neither send nor receive such a type. */
 export function isFeatureType(registry: Registry, type: string): boolean {
   return ownTypes.has(type) || declared.get(registry)?.has(type) === true
 }

@@ -253,7 +253,7 @@ function addMembers(to: object, members: object, feature: AnyFeature): void {
   }
 }
 
-/** The runner behind `agent.features`, for the control socket and the daemon. */
+/** The runner behind `agent.features`, for the table of methods and the daemon. */
 export function runnerOf({ features }: { readonly features: AgentFeatures }): FeatureRunner {
   return features as FeatureRunner
 }

@@ -1,25 +1,19 @@
 // The control methods for pools of workers: a call to any of them, and the list of who serves what.
 
-import { requireMesh } from '@myelin/door'
-import type { MethodCalls } from '@myelin/feature'
-import { commandMembers } from '../programs/command-programs.ts'
+import { base64urlDecode, base64urlEncode } from '@myelin/base'
+import { type MethodCalls, parameterFault } from '@myelin/feature'
 import type { CallParts } from './control-parts.ts'
-import { describeAnswer } from './control-request.ts'
-import { payloadOf } from './control-send.ts'
+import { request } from './control-request.ts'
 import type { OwnMethods } from './own-methods.ts'
 import { PeerNames } from './peer-names.ts'
 
 export const anycastCalls: MethodCalls<Pick<OwnMethods, 'anycast' | 'services'>, CallParts> = {
-  anycast: async (call, { agent, sender = commandMembers(agent), signal }) => {
-    const { topic, type, balance, key, isRepeatable, timeoutMs } = call
-    const options = { balance, key, isRepeatable, timeoutMs, signal }
-    const answer = await requireMesh(sender).anycast(
-      topic,
-      type,
-      payloadOf(agent, call).value,
-      options,
-    )
-    return describeAnswer(answer, { agent })
+  anycast: async ({ topic: to, balance, key, isRepeatable, ...content }, parts) => {
+    const payload = base64urlDecode(content.payload)
+    if (payload === undefined) throw parameterFault('payload is not base64url')
+    const pool = { balance, key, isRepeatable }
+    const answer = await request({ ...content, to, payload, pool }, parts)
+    return { ...answer, payload: base64urlEncode(answer.payload) }
   },
   services: async (options, { agent, signal }) => {
     const services = await agent.network.services({ ...options, signal })

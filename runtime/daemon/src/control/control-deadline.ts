@@ -1,4 +1,4 @@
-// The time limit of a call to the control endpoint.
+// The time limit of a method's call.
 
 import type { NodeAgent } from '@myelin/agent'
 import { type Clock, withDeadline } from '@myelin/base'

@@ -1,9 +1,9 @@
-// Listeners at the control endpoint of a running agent. They receive messages that nothing else
+// Commands that listen at a running agent. They receive messages that nothing else
 // handles, and publications. A listener exists as long as its connection. What it has not received
 // when it leaves is offered to the other listeners.
 
 import type { NodeAgent } from '@myelin/agent'
-import { base64urlEncode, type Clock, emptyBytes, withDeadline } from '@myelin/base'
+import { type Clock, emptyBytes, withDeadline } from '@myelin/base'
 import { FabricError, type Publication, type Received, type TopicGap } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'
@@ -19,8 +19,9 @@ export interface NamedMessage extends Received {
 
 interface Caller {
   readonly clock: Clock
-  /** Each connection has a signal, which aborts at its end and identifies the listener. */
   readonly signal: AbortSignal
+  /** Aborts at the end of the connection, and identifies the listener. The default is `signal`. */
+  readonly connection?: AbortSignal
 }
 
 interface Offer {
@@ -91,17 +92,18 @@ export class ControlListeners {
 
   async next(
     { types = [], waitMs = 1 }: OwnMethods['listen']['params'],
-    { clock, signal }: Caller,
+    caller: Caller,
   ): Promise<OwnMethods['listen']['result']> {
-    const listener = this.#listeners.get(signal)
+    const { connection = caller.signal } = caller
+    const listener = this.#listeners.get(connection)
     if (listener === undefined) {
-      this.#open(types, signal)
+      this.#open(types, connection)
       return {}
     }
     if (listener.offers.length === 0) {
       const { promise, resolve } = Promise.withResolvers<void>()
       listener.wake = resolve
-      await arrivalOf(promise, { clock, signal }, waitMs)
+      await arrivalOf(promise, caller, waitMs)
     }
     const offer = listener.offers.shift()
     if (offer === undefined) return {}
@@ -113,7 +115,7 @@ export class ControlListeners {
     { topic, waitMs = 1, gaps: wantsGaps }: OwnMethods['hear']['params'],
     caller: Caller,
   ): Promise<OwnMethods['hear']['result']> {
-    const { signal } = caller
+    const signal = caller.connection ?? caller.signal
     const topics = this.#subscribers.get(signal) ?? new Map<string, Subscriber>()
     const subscriber = topics.get(topic)
     if (subscriber === undefined) {
@@ -153,6 +155,7 @@ export class ControlListeners {
   }
 
   #open(types: readonly string[], signal: AbortSignal): void {
+    signal.throwIfAborted()
     const taken = types.find((type) => isFeatureType(this.#agent.types, type))
     if (taken !== undefined) throw parameterFault(featureTypeProblem(taken))
     for (const type of types) registerBytes(this.#agent, type)
@@ -168,7 +171,7 @@ export class ControlListeners {
   #describe({ from, type, kind, timestampMs, payload }: Received): ControlReceived {
     const bytes = this.#agent.types.get(type)?.encode(payload) ?? emptyBytes
     const name = callNameOf(this.#agent, from)
-    return { from, name, type, kind, timestampMs, payload: base64urlEncode(bytes) }
+    return { from, name, type, kind, timestampMs, payload: bytes }
   }
 }
 

@@ -1,7 +1,7 @@
-// The mailbox at the control endpoint: received mail, dead letters, and the path that mail takes.
+// The methods of the mailbox: received mail, dead letters, and the path that mail takes.
 
 import type { NodeAgent } from '@myelin/agent'
-import { base64urlEncode, type Clock, hexEncode, withDeadline } from '@myelin/base'
+import { type Clock, hexEncode, withDeadline } from '@myelin/base'
 import { listedMailsMax } from '@myelin/door'
 import { NodeError } from '@myelin/feature'
 import { type InboxMail, isCancelledLetter, MailCancellation } from '@myelin/mail'
@@ -134,7 +134,7 @@ async function inbox(
   }
 }
 
-/** Mail that readers at the control endpoint are reading, by cursor, with the time until which it is theirs. */
+/** Mail that commands are reading, by cursor, with the time until which it is theirs. */
 const loansOfAgents = new WeakMap<NodeAgent, Map<number, number>>()
 
 function loansOf(agent: NodeAgent): Map<number, number> {
@@ -157,6 +157,6 @@ function describe(agent: NodeAgent, mail: InboxMail & { readonly isRead: boolean
     priority,
     createdMs,
     isRead,
-    payload: base64urlEncode(withoutTextMark(agent.types, type, mail.payload)),
+    payload: withoutTextMark(agent.types, type, mail.payload),
   }
 }

@@ -55,6 +55,7 @@ import {
 } from './control-targets.ts'
 import { knownName } from './known-name.ts'
 import type { OwnMethods } from './own-methods.ts'
+import { programCalls } from './program-calls.ts'
 
 export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   status: (_params, parts) => statusOf(parts),
@@ -76,7 +77,6 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     pool: agent.stats().sessions,
   }),
   topology: (_params, { agent }) => topologyOf(agent),
-  health: (_params, { agent }) => agent.health(),
   'feature-end': async ({ name }, { agent }) => {
     const feature = runnerOf(agent).features.find((one) => one.name === name)
     if (feature === undefined)
@@ -132,6 +132,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
     return { restraint }
   },
   ...mailCalls,
+  ...programCalls,
   ...anycastCalls,
   send,
   listen: (params, parts) => listenersOf(parts).next(params, parts),

@@ -1,9 +1,9 @@
-// The parts of the agent that the methods of the control endpoint use.
+// The parts of the agent that its methods use.
 
 import type { NodeAgent } from '@myelin/agent'
 import type { Clock } from '@myelin/base'
+import type { DoorRights } from '@myelin/door'
 import type { CallBasics, CallValues, PeerLookup } from '@myelin/feature'
-import type { FlowPages } from '@myelin/feature/calls'
 import type { SendingMembers } from '../programs/command-programs.ts'
 import type { ControlListeners } from './control-listeners.ts'
 import type { ReloadOutcome } from './control-results.ts'
@@ -35,10 +35,8 @@ export interface CallParts extends ControlParts {
   /** The members through which the caller sends. The default is those of the commands. */
   readonly sender?: SendingMembers
   readonly values?: CallValues | undefined
-  /** The default is true. */
-  readonly isOwner?: boolean
+  /** The default is those of a command. */
+  readonly rights?: DoorRights
   readonly nameOf?: PeerLookup['nameOf']
-  readonly flows?: FlowPages
-  readonly takeOver?: CallBasics['takeOver']
   readonly upgrade?: CallBasics['upgrade']
 }

@@ -1,7 +1,9 @@
-// The control methods that ask one peer: for one value, or for all that its handler yields.
+// The control methods that ask one peer, or one worker of a pool: for one value, or for all that its handler yields.
 
-import { base64urlEncode, emptyBytes } from '@myelin/base'
+import { emptyBytes } from '@myelin/base'
+import { requireMesh } from '@myelin/door'
 import type { Received } from '@myelin/fabric'
+import { commandMembers } from '../programs/command-programs.ts'
 import { isFixedLimit, within } from './control-deadline.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethods } from './control-protocol.ts'
@@ -11,7 +13,14 @@ import { awaitTarget, commandProgram } from './control-targets.ts'
 type Params = ControlMethods['request']['params']
 type Answer = ControlMethods['request']['result']
 
-export async function request(message: Params, parts: CallParts): Promise<Answer> {
+export async function request({ pool, ...message }: Params, parts: CallParts): Promise<Answer> {
+  if (pool !== undefined) {
+    const { agent, sender = commandMembers(agent), signal } = parts
+    const { to, type, timeoutMs } = message
+    const { value } = payloadOf(agent, message)
+    const answer = requireMesh(sender).anycast(to, type, value, { ...pool, timeoutMs, signal })
+    return describeAnswer(await answer, parts)
+  }
   const local = localRequest(message, parts)
   const answer = local
     ? local.program.request(...local.asked)
@@ -26,12 +35,12 @@ export async function* requestStream(message: Params, parts: CallParts): AsyncGe
     yield describeAnswer(value, parts)
 }
 
-export function describeAnswer(
+function describeAnswer(
   { from, type, payload }: Received,
   { agent }: Pick<CallParts, 'agent'>,
 ): Answer {
   const bytes = agent.types.get(type)?.encode(payload) ?? emptyBytes
-  return { from, type, payload: base64urlEncode(bytes) }
+  return { from, type, payload: bytes }
 }
 
 /** Undefined unless the request is for a program of this agent. */

@@ -27,7 +27,7 @@ export interface ControlMachine {
   readonly lastContactMs?: number | undefined
 }
 
-/** The members from `version` on are missing in the answer of an agent of release 0.1. */
+/** Programs get none of the members from `version` on. */
 export interface ControlStatus {
   readonly agent: AgentId
   readonly name: string
@@ -85,7 +85,7 @@ export interface ControlMail {
   readonly priority: string
   readonly createdMs: number
   readonly isRead: boolean
-  readonly payload: string
+  readonly payload: Uint8Array
 }
 
 /** Mail for one agent that has not arrived yet. */
@@ -97,13 +97,13 @@ export interface ControlOutbox {
   readonly reason: string
 }
 
-/** A message in the form in which it crosses the control endpoint. */
+/** A message in the form in which a command gets it. */
 export interface ControlReceived {
   readonly from: AgentId
   readonly name: string
   readonly type: string
   readonly kind: Received['kind']
   readonly timestampMs: number
-  /** The payload as its type encodes it, in base64url. */
-  readonly payload: string
+  /** The payload as its type encodes it. */
+  readonly payload: Uint8Array
 }

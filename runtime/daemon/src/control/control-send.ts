@@ -1,9 +1,9 @@
 // Sends one message that a person has written to a peer. Such a message never disappears: if no
 // program handles it there, it waits in the peer's inbox. This costs programs that send at most
-// once nothing, because only calls of the control endpoint ask what happened.
+// once nothing, because only commands ask what happened.
 
 import type { NodeAgent } from '@myelin/agent'
-import { base64urlDecode, describeError, MyelinError, ok, sleep, withDeadline } from '@myelin/base'
+import { describeError, MyelinError, ok, sleep, withDeadline } from '@myelin/base'
 import { describeReceipt } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import { parameterFault, registerBytes } from '@myelin/feature'
@@ -137,11 +137,9 @@ function isUnhandled(error: unknown): boolean {
 
 export function payloadOf(
   agent: NodeAgent,
-  { type, payload, isCustom = false }: Omit<ControlMessage, 'to'>,
+  { type, payload: bytes, isCustom = false }: Omit<ControlMessage, 'to'>,
 ): Payload {
   if (isFeatureType(agent.types, type)) throw parameterFault(featureTypeProblem(type))
-  const bytes = base64urlDecode(payload)
-  if (bytes === undefined) throw parameterFault('payload is not base64url')
   if (isCustom) registerBytes(agent, type)
   // The agent itself refuses an unregistered type, with a message that says how to add one.
   const decoded = agent.types.get(type)?.decode(bytes) ?? ok(bytes)

@@ -1,19 +1,19 @@
-// All control methods of an agent: its own, and those of its features. Those of features are loaded when
-// a control socket opens, or when one of them is called in this process.
+// All methods of an agent in one table: its own, and those of its features. Commands and programs call the same ones.
+// Those of features are loaded when one of them is called.
 
-import { coreOf, featureFault, refuseIfOffInFipsMode, runnerOf } from '@myelin/agent'
+import { coreOf, featureFault, isBuiltIn, refuseIfOffInFipsMode, runnerOf } from '@myelin/agent'
 import type { Fields } from '@myelin/base/check'
 import { isDefault } from '@myelin/config'
 import {
   type AnyFeature,
+  checkParams,
+  type DoorTerms,
   type FeatureCall,
-  type MethodCalls,
   parameterFault,
 } from '@myelin/feature'
-import { type FlowMethods, type FlowPages, flowSchemas, plainValues } from '@myelin/feature/calls'
+import { plainValues } from '@myelin/feature/calls'
 import { controlOf } from '@myelin/feature/methods'
 import { within } from './control-deadline.ts'
-import { checkParams, unknownMethod } from './control-lines.ts'
 import { ownCalls } from './control-methods.ts'
 import type { CallParts } from './control-parts.ts'
 import type { ControlMethod, ControlMethods } from './control-protocol.ts'
@@ -21,45 +21,54 @@ import { anyAgent, awaitTarget, memberOf, requireSole, targetOf } from './contro
 import { knownName } from './known-name.ts'
 import { ownMethods } from './own-methods.ts'
 
-export interface Method {
+export interface Method extends DoorTerms {
+  readonly name: string
+  /** Undefined for a method of the agent itself. */
+  readonly feature: AnyFeature | undefined
   readonly schema: Fields
-  /** Takes parameters that have passed the schema. */
-  call(params: object, parts: CallParts): unknown
+  readonly run: (params: never, parts: never) => unknown
 }
 
 export type MethodTable = ReadonlyMap<string, Method>
 
-type Calls<Parts> = Readonly<Record<string, (params: never, parts: Parts) => unknown>>
+const ownTable: MethodTable = new Map(methodsOf(controlOf(ownMethods, ownCalls)))
+const tables = new WeakMap<readonly AnyFeature[], MethodTable | Promise<MethodTable>>()
 
-const flowCalls: MethodCalls<FlowMethods, CallParts & { readonly flows: FlowPages }> = {
-  follow: ({ flow, method, params }, { takeOver: _, upgrade: __, ...parts }) =>
-    parts.flows.open(flow, (signal) =>
-      callControlMethod(method as ControlMethod, params, { ...parts, signal }),
-    ),
-  'follow-next': ({ flow }, { flows }) => flows.next(flow),
-  'follow-close': ({ flow }, { flows }) => flows.close(flow),
-}
-
-/** The methods by which a connection follows others. */
-export const flowMethods: MethodTable = new Map(methodsOf(flowSchemas, flowCalls, (parts) => parts))
+/** A program's feature may have a method with one of these names, which then takes its place. */
+const commonNames: readonly string[] = ['broadcast', 'connect', 'disconnect']
 
 /** Throws `NODE_FEATURE` for a name that is taken. */
 export async function loadMethods(features: readonly AnyFeature[]): Promise<MethodTable> {
-  const table = new Map(
-    methodsOf(controlOf(ownMethods, ownCalls).schemas, ownCalls, (parts) => parts),
-  )
+  const table = new Map(ownTable)
   const controls = await Promise.all(features.map((feature) => feature.control?.()))
-  for (const [at, feature] of features.entries()) {
-    const { schemas = {}, calls = {} } = controls[at] ?? {}
-    for (const [name, method] of methodsOf(schemas, calls, callOf.bind(undefined, feature))) {
-      if (table.has(name) || flowMethods.has(name))
+  for (const [at, feature] of features.entries())
+    for (const [name, method] of methodsOf(controls[at] ?? { schemas: {}, calls: {} }, feature)) {
+      const other = table.get(name)
+      if (other !== undefined && (other.feature !== undefined || !commonNames.includes(name)))
         throw featureFault(
           `the feature "${feature.name}" has the control method "${name}", which an agent has already`,
         )
       table.set(name, method)
     }
-  }
   return table
+}
+
+/** A table in which to look for the name. It is a promise only while the methods of features load. */
+export function tableFor(
+  agent: CallParts['agent'],
+  name: string,
+): MethodTable | Promise<MethodTable> {
+  const { features } = runnerOf(agent)
+  const isOwn = ownTable.has(name) && (!commonNames.includes(name) || features.every(isBuiltIn))
+  if (isOwn) return ownTable
+  const known = tables.get(features)
+  if (known !== undefined) return known
+  const loading = loadMethods(features).then((table) => {
+    tables.set(features, table)
+    return table
+  })
+  tables.set(features, loading)
+  return loading
 }
 
 /** Checks and runs one call in this process. Rejects with the error of the method. */
@@ -68,40 +77,48 @@ export async function callControlMethod<Name extends ControlMethod>(
   params: ControlMethods[Name]['params'],
   parts: CallParts,
 ): Promise<ControlMethods[Name]['result']> {
-  const { features } = runnerOf(parts.agent)
-  const table = await tableOf(Object.hasOwn(ownCalls, name) ? noFeatures : features)
+  const found = tableFor(parts.agent, name)
+  const table = found instanceof Promise ? await found : found
   const method = table.get(name)
-  const problem = method
-    ? checkParams(name.replace(/^door\//, ''), method.schema, { ...params })
-    : parameterFault(unknownMethod(table), { reason: 'unknown_method' })
+  if (method === undefined) {
+    const names = [...table.keys()].join(', ')
+    throw parameterFault(`method must be one of ${names}`, { reason: 'unknown_method' })
+  }
+  const problem = checkParams(name, method.schema, { ...params })
   if (problem !== undefined) throw problem
-  coreOf(parts.agent).homeWatch.refresh()
-  return (await method?.call(params, parts)) as ControlMethods[Name]['result']
+  refreshHome(parts.agent)
+  const call = method.feature === undefined ? parts : callOf(method.feature, parts, params)
+  return (await method.run(params as never, call as never)) as ControlMethods[Name]['result']
 }
 
-const noFeatures: readonly AnyFeature[] = []
-const tables = new WeakMap<readonly AnyFeature[], Promise<MethodTable>>()
+const refreshed = new WeakSet<object>()
 
-function tableOf(features: readonly AnyFeature[]): Promise<MethodTable> {
-  const table = tables.get(features) ?? loadMethods(features)
-  tables.set(features, table)
-  return table
+/** Calls that arrive together were all made before the home was read for the first of them. */
+function refreshHome(agent: CallParts['agent']): void {
+  if (refreshed.has(agent)) return
+  coreOf(agent).homeWatch.refresh()
+  refreshed.add(agent)
+  queueMicrotask(() => refreshed.delete(agent))
 }
 
-function methodsOf<Parts>(
-  schemas: object,
-  calls: object,
-  partsOf: (parts: CallParts, params: object) => Parts,
+function methodsOf(
+  { schemas, calls, methods }: Record<'schemas' | 'calls', object> & { readonly methods?: object },
+  feature?: AnyFeature,
 ): (readonly [string, Method])[] {
   return Object.entries(schemas as Record<string, Fields>).map(([name, schema]) => {
-    const run = (calls as Calls<Parts>)[name]
+    const run: Method['run'] | undefined = Reflect.get(calls, name)
     if (run === undefined) throw featureFault(`the control method "${name}" has no call`)
-    return [name, { schema, call: (params, parts) => run(params as never, partsOf(parts, params)) }]
+    const terms: DoorTerms = Object(methods)[name] ?? {
+      caller: Object(feature?.doorCalls)[name],
+      namesPeers: feature?.doorNames?.includes(name),
+    }
+    const { caller, namesPeers, passesOn } = terms
+    return [name, { name, feature, schema, run, caller, namesPeers, passesOn }]
   })
 }
 
 function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureCall<object> {
-  const { agent, signal, connection = signal, values = plainValues(params), takeOver } = parts
+  const { agent, signal, connection = signal, values = plainValues(params) } = parts
   refuseIfOffInFipsMode(feature)
   const slot = runnerOf(agent).slotOf(feature)
   return {
@@ -109,8 +126,7 @@ function callOf(feature: AnyFeature, parts: CallParts, params: object): FeatureC
     signal,
     connection,
     values,
-    isOwner: parts.isOwner ?? true,
-    takeOver,
+    isOwner: parts.rights?.isOwner ?? true,
     upgrade: parts.upgrade,
     timeoutMs: agent.configuration.request.timeoutMs,
     isTimeoutSet: !isDefault(agent.configuration.request, 'timeoutMs'),

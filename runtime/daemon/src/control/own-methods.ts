@@ -1,4 +1,4 @@
-// The methods of an agent that belong to no feature. Payloads are encoded by their type, in base64url. Pure.
+// The methods of an agent that belong to no feature. Payloads are encoded by their type. Pure.
 
 import type { PeerExplanation } from '@myelin/admission'
 import type { KnownAgent, Services, SignedEvidence, Topology } from '@myelin/agent'
@@ -27,6 +27,7 @@ import type { PoolStats, Publication, PublishOutcome, TopicGap } from '@myelin/f
 import type { RemainingParts } from '@myelin/feature'
 import {
   agentId,
+  anyBytes,
   base64url,
   type MethodDeclarations,
   type MethodsOf,
@@ -61,13 +62,13 @@ const someText = optional(shortText)
 const to = about('An agent id, a name, or a multiaddr that ends in an agent id.', shortText)
 const content = {
   type: shortText,
-  payload: base64url,
+  payload: anyBytes,
   isCustom: about('True for a type that is not registered, whose payload is bytes.', option),
   timeoutMs: timeLimit,
 }
 export const message = { to, ...content }
 const request = { ...message, path: optional(oneOf('auto', 'circuit')) }
-const answer = record({ from: agentId, type: anyText, payload: base64url })
+const answer = { from: agentId, type: anyText, payload: anyBytes }
 
 /** Those that programs at the door may call, too. Their results are those of the commands with `--json`. */
 export const sharedMethods = {
@@ -107,8 +108,8 @@ export const sharedMethods = {
   anycast: {
     describes: 'Sends a request to one worker of a topic. Both payloads are base64url.',
     caller: 'whole',
-    params: { topic: shortText, ...content, ...anycastChecks },
-    result: answer,
+    params: { topic: shortText, ...content, payload: base64url, ...anycastChecks },
+    result: record({ ...answer, payload: base64url }),
   },
   explain: {
     describes: 'Explains which path mail to a peer would take.',
@@ -212,9 +213,7 @@ export const sharedMethods = {
 
 export const ownMethods = {
   ...sharedMethods,
-  health: doorMethods.health,
-  'dead-letters': doorMethods['dead-letters'],
-  'dead-letter-end': doorMethods['dead-letter-end'],
+  ...doorMethods,
   'outbox-cancel': {
     describes: 'Makes dead letters of all mail that a recipient has not confirmed.',
     params: { to: shortText },
@@ -293,14 +292,15 @@ export const ownMethods = {
     result: objectOf<PublishOutcome>(),
   },
   request: {
-    describes: 'Sends a request, and returns its answer.',
-    params: request,
-    result: answer,
+    describes:
+      'Sends a request, and returns its answer. With `pool`, `to` is a topic, and one of its workers answers.',
+    params: { ...request, pool: optional(record(anycastChecks)) },
+    result: record(answer),
   },
   'request-stream': {
     describes: 'Sends a request whose answer may be streamed. `timeoutMs` limits all of it.',
     params: request,
-    yields: answer,
+    yields: record(answer),
   },
   listen: {
     describes:

@@ -1,29 +1,39 @@
 // Admits programs to a door, each with its rights and as one of the agent's programs.
 
-import { resolve } from 'node:path'
 import type { NodeAgent } from '@myelin/agent'
 import { coreOf, runnerOf } from '@myelin/agent'
-import { packetPayloadBytesMax, silentLogger } from '@myelin/base'
-import { AccessChecks, DoorProgram, DoorRights, doorProgramsMax, NarrowedAgent } from '@myelin/door'
-import { directReadOf, doorAddress } from '@myelin/door/socket'
+import { packetPayloadBytesMax, silentLogger, utf8Encode } from '@myelin/base'
+import { equalConstantTime } from '@myelin/crypto'
+import {
+  AccessChecks,
+  DoorProgram,
+  DoorRights,
+  doorProgramsMax,
+  misuse,
+  NarrowedAgent,
+} from '@myelin/door'
+import { directReadOf, doorAddress, doorKey } from '@myelin/door/socket'
 import type { LocalProgram } from '@myelin/fabric/local'
 import { peerFault } from '@myelin/feature'
 import { type ByteStream, ipc } from '@myelin/transport'
 import { controlLingerMs } from '../control/limits.ts'
+import { Targets } from '../control/program-targets.ts'
 import { programsOf } from '../programs/agent-programs.ts'
 import { membersOf } from '../programs/program-members.ts'
+import { commandMethod } from './command-calls.ts'
 import type { Door, DoorOptions } from './door.ts'
-import { methodFor } from './door-calls.ts'
-import { Targets } from './targets.ts'
+import { programMethod } from './door-calls.ts'
 
 interface Admitted {
   readonly own: NarrowedAgent
   readonly program: LocalProgram
-  readonly isShared: boolean
+  readonly rights: DoorRights
 }
 
-export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptions = {}): Door {
+export function serveDoor(agent: NodeAgent, options: DoorOptions = {}): Door {
+  const { logger = silentLogger, commands } = options
   const local = programsOf(coreOf(agent))
+  const connections = new Set<DoorProgram>()
   const programs = new Set<DoorProgram>()
   const resources = new AsyncDisposableStack()
   let vacated = Promise.withResolvers<void>()
@@ -50,20 +60,34 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       targets,
       runner: runnerOf(agent),
       method: (asked, connection) =>
-        methodFor({ agent, sender: members, rights }, asked, connection),
+        commands !== undefined && rights.isCommand
+          ? commandMethod(asked, { ...commands, rights, connection })
+          : programMethod(asked, { agent, sender: members, rights, connection }),
     })
-    return { own, program, isShared: !rights.isOwner }
+    return { own, program, rights }
   }
   const admit = (
     stream: ByteStream,
-    { own, program: sender, isShared }: Admitted,
+    { own, program: sender, rights }: Admitted,
     left: () => void,
   ) => {
-    const onClosed = () => {
-      void sender.close()
+    const isShared = !rights.isOwner
+    const forget = (): void => {
       programs.delete(program)
       if (programs.size === 0) vacated.resolve()
+    }
+    const onClosed = (): void => {
+      void sender.close()
+      connections.delete(program)
+      forget()
       left()
+    }
+    const admitCommand = (key: string): void => {
+      const own = commands && utf8Encode(doorKey(commands.home))
+      if (own === undefined || !equalConstantTime(utf8Encode(key), own))
+        throw misuse('this is not the key of the home', { reason: 'wrong_key' })
+      rights.admitCommand()
+      forget()
     }
     if (programs.size === 0) vacated = Promise.withResolvers()
     const program = new DoorProgram(stream, {
@@ -72,17 +96,17 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
       extensions,
       drain: coreOf(agent).fabric.drain,
       readWaiting: directReadOf(stream),
-      onGreeted: () => isShared && local.programs.noteSharing(),
+      admitCommand,
+      onGreeted: () => isShared && !rights.isCommand && local.programs.noteSharing(),
       identify: (id) => sender.identify(id),
       onClosed,
       isClosing: () => isClosing,
     })
+    connections.add(program)
     programs.add(program)
   }
   return {
     listen: async (path) => {
-      // An agent with `control` listens in its home by itself, as its program may have done before.
-      if (local.sockets.has(resolve(path))) return
       const transport = ipc({ mode: 0o600, connectionsMax: doorProgramsMax, logger })
       const onStream = (stream: ByteStream) =>
         admit(stream, narrowed(new DoorRights('shared')), () => {
@@ -90,8 +114,6 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
           if (isClosing) setTimeout(() => stream.destroy(), controlLingerMs).unref()
         })
       resources.use(await transport.listen(doorAddress(path), onStream))
-      local.sockets.add(resolve(path))
-      resources.defer(() => void local.sockets.delete(resolve(path)))
     },
     serve: (stream, only = {}) =>
       new Promise((left) => {
@@ -105,7 +127,7 @@ export function serveDoor(agent: NodeAgent, { logger = silentLogger }: DoorOptio
     },
     [Symbol.asyncDispose]: async () => {
       await resources.disposeAsync()
-      for (const program of programs) program.close()
+      for (const program of connections) program.close()
     },
   }
 }

@@ -1,5 +1,5 @@
 // The door of an agent: a Unix socket in its home (on Windows a pipe) for programs in any language
-// that send and receive messages through it. Operators use the control socket beside it.
+// that send and receive messages through it, and for commands.
 
 import type { NodeAgent } from '@myelin/agent'
 import type { Door, DoorOptions } from './door.ts'

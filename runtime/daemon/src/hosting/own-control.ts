@@ -1,15 +1,14 @@
 // Lets the `myelin` commands and attached programs reach the agent of a program as they reach a daemon.
 
-import type { AgentCore, ConfiguredAgent, HostingProgram, NodeAgent } from '@myelin/agent'
+import type { AgentCore, HostingProgram, NodeAgent } from '@myelin/agent'
 import type { Clock, Logger } from '@myelin/base'
 import { isPlaceholder } from '@myelin/door'
-import { doorPath } from '@myelin/door/socket'
 import type { LocalProgram } from '@myelin/fabric/local'
 import { NodeError } from '@myelin/feature'
 import type { MessageTypes } from '@myelin/wire'
-import { serveControl } from '../control/control-server.ts'
 import { isOwnAgent } from '../control/control-targets.ts'
-import { type Door, openDoor } from '../door/serve-door.ts'
+import type { Door } from '../door/door.ts'
+import { serveHome } from '../door/serve-home.ts'
 import { programsOf } from '../programs/agent-programs.ts'
 import { withPrograms } from '../programs/program-members.ts'
 import { meshWithPrograms } from '../programs/program-mesh.ts'
@@ -41,16 +40,14 @@ export class OwnControl implements AsyncDisposable {
   }
 
   /** Throws `NODE_DAEMON_RUNS` if the home already has a daemon, and `NODE_CONFIGURATION` without a home. */
-  async open(agent: NodeAgent & Pick<ConfiguredAgent, 'use'>): Promise<void> {
+  async open(agent: NodeAgent): Promise<void> {
     const { home } = agent.configuration
     if (home === undefined) {
       const message =
         'control needs a home, because commands find the agent by its folder; set home'
       throw new NodeError('NODE_CONFIGURATION', message, { kind: 'usage' })
     }
-    agent.use(await serveControl(agent, { home, ...this.#parts }))
-    this.#door = openDoor(agent, this.#parts)
-    await this.#door.listen(doorPath(home))
+    this.#door = await serveHome(agent, { home, ...this.#parts })
   }
 
   /** The hosting program's last messages arrive before the attached programs are disconnected. */

@@ -9,8 +9,6 @@ import { membersOf } from './program-members.ts'
 export interface AgentPrograms {
   readonly programs: LocalPrograms
   readonly shared: SharedTypes
-  /** The paths of the sockets on which its doors listen. */
-  readonly sockets: Set<string>
 }
 
 const byAgent = new WeakMap<object, AgentPrograms>()
@@ -22,7 +20,7 @@ export function programsOf(agent: AgentCore): AgentPrograms {
   // The span of a handler is recorded by the program that runs it.
   const shared = new SharedTypes({ handle: fabric.handle.bind(fabric), mail: fabric.mail })
   const programs = new LocalPrograms(fabric, shared)
-  const made = { programs, shared, sockets: new Set<string>() }
+  const made = { programs, shared }
   byAgent.set(agent, made)
   const program = programs.add()
   const [sender, listener] = [membersOf(agent, program), membersOf(agent, programs.add())]

@@ -1,4 +1,4 @@
-// The commands at the control socket count as programs of an agent that has a door: one that sends,
+// The commands count as programs of an agent that has a door: one that sends,
 // and one that listens. This file loads nothing, so that an agent without a door stays small.
 
 import type { NodeAgent } from '@myelin/agent'

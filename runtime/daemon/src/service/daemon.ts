@@ -1,4 +1,4 @@
-// An agent as a service: its listeners, its peers, its control socket, its log and its orderly end.
+// An agent as a service: its listeners, its peers, its door, its log and its orderly end.
 // The calling process handles signals and exit codes.
 
 import type {
@@ -23,7 +23,6 @@ import { type Clock, type Logger, MyelinError, type Random } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import { systemClock, systemRandom } from '@myelin/base/system'
 import { explicitValue } from '@myelin/config'
-import { doorPath } from '@myelin/door/socket'
 import { type Handler, type Received, reply } from '@myelin/fabric'
 import { forPeersOnly } from '@myelin/fabric/local'
 import { type AnyFeature, NodeError } from '@myelin/feature'
@@ -32,16 +31,16 @@ import type { AgentId } from '@myelin/identity'
 import { connectControl } from '../control/control-client.ts'
 import { ControlListeners, type NamedMessage } from '../control/control-listeners.ts'
 import type { ReloadOutcome } from '../control/control-results.ts'
-import { type ControlServer, daemonRuns, serveControl } from '../control/control-server.ts'
 import { PeerKeeper } from '../control/peer-keeper.ts'
-import { type Door, openDoor } from '../door/serve-door.ts'
+import type { Door } from '../door/door.ts'
+import { daemonRuns, serveHome } from '../door/serve-home.ts'
 import { featureDaemon, type InnerDaemon, type OwnDaemon } from './feature-daemon.ts'
 import { openMetrics } from './metrics-service.ts'
 import { compareSettings } from './reload.ts'
 
 export interface DaemonOptions {
   readonly configuration: Configuration
-  /** The folder with the agent's keys and state, and the control socket. */
+  /** The folder with the agent's keys and state, and the socket of its door. */
   readonly home: string
   readonly passphrase?: string | undefined
   /** Features of your own. Pass them to `loadConfiguration` too, if they have settings. */
@@ -71,8 +70,7 @@ export interface DaemonOptions {
 
 export interface Daemon extends AsyncDisposable {
   readonly agent: NodeAgent
-  readonly control: ControlServer
-  /** The door for programs in other languages (docs/reference/sdk-protocol.md). */
+  /** The door for commands and programs (docs/reference/sdk-protocol.md). */
   readonly door: Door
   /**
    * Applies the settings that can change at run time, and returns those that cannot. Throws
@@ -128,7 +126,7 @@ export async function runDaemon(
   })
   const keeper = new PeerKeeper({ agent: agent.sessions, logger })
   const reload = reloader({ ...options, agent, keeper, clock })
-  let control: ControlServer
+  let door: Door
   let services: AsyncDisposable | undefined
   let metrics: MetricsServer | undefined
   const started = Promise.withResolvers<void>()
@@ -136,14 +134,13 @@ export async function runDaemon(
   const startInside = (inner: InnerDaemon) =>
     runDaemon({ ...shared, ...inner } as DaemonOptions, createAgent)
   const own: OwnDaemon = { home, started: started.promise, startInside }
-  const door = openDoor(agent, { logger })
   try {
     metrics = await openMetrics(agent, logger)
     services = await runnerOf(agent).serve({
       ...featureDaemon(agent, clock, keeper),
       ...own,
     } satisfies PartsOf<BuiltInFeature, 'daemon'>)
-    control = await serveControl(agent, {
+    door = await serveHome(agent, {
       home,
       logger,
       clock,
@@ -153,9 +150,7 @@ export async function runDaemon(
       logFile: options.logFile,
       ...(listeners && { listeners }),
     })
-    await door.listen(doorPath(home))
   } catch (error) {
-    await door[Symbol.asyncDispose]()
     await metrics?.close()
     await services?.[Symbol.asyncDispose]()
     await agent.close({ drainMs: 0 })
@@ -171,7 +166,6 @@ export async function runDaemon(
     closing ??= shutDown({
       agent,
       keeper,
-      control,
       door,
       metrics,
       services,
@@ -179,7 +173,7 @@ export async function runDaemon(
     })
     return closing
   }
-  return { agent, control, door, reload, close, [Symbol.asyncDispose]: close }
+  return { agent, door, reload, close, [Symbol.asyncDispose]: close }
 }
 
 interface ReloadParts
@@ -230,7 +224,6 @@ function reloader(parts: ReloadParts): () => Promise<ReloadOutcome> {
 interface RunningParts {
   readonly agent: NodeAgent
   readonly keeper: PeerKeeper
-  readonly control: ControlServer
   readonly door: Door
   readonly metrics: MetricsServer | undefined
   readonly services: AsyncDisposable | undefined
@@ -238,7 +231,7 @@ interface RunningParts {
 }
 
 async function shutDown(parts: RunningParts): Promise<void> {
-  const { agent, keeper, control, door, metrics, logger } = parts
+  const { agent, keeper, door, metrics, logger } = parts
   const { drainMs } = agent.configuration.shutdown
   logger.log('info', 'agent-stopping', { agent: agent.id, sessions: agent.peers().length, drainMs })
   keeper.close()
@@ -246,7 +239,6 @@ async function shutDown(parts: RunningParts): Promise<void> {
   await parts.services?.[Symbol.asyncDispose]()
   await agent.close({ drainMs: explicitValue(agent.configuration.shutdown, 'drainMs') })
   await door[Symbol.asyncDispose]()
-  await control.close()
   await metrics?.close()
   logger.log('info', 'agent-stopped', { agent: agent.id, ...agent.stats().traffic })
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { base64urlEncode, utf8Decode, utf8Encode } from '@myelin/base'
+import { utf8Decode, utf8Encode } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { addressOf, CertifiedSwarm } from '@myelin/fixtures/certificates/certified-swarm'
 import { issueAccessToken, lendAccessToken, type Policy } from '@myelin/guard'
@@ -26,7 +26,7 @@ test('what is sent to an id reaches that agent, whoever else calls itself by the
     await agent.join(await alice.invite({ roles: ['member'] }), { roles: ['member'] })
   }
   await using control = localControl({ agent: alice, clock: systemClock })
-  const payload = base64urlEncode(utf8Encode('for bob'))
+  const payload = utf8Encode('for bob')
   await control.call('send', { to: bob.id, type: 'data', payload })
   assert.deepEqual(heard, ['bob: for bob'])
 })

@@ -56,7 +56,7 @@ test('nothing is sent without a guarantee that was asked for', async (t) => {
   await using control = localControl({ agent: bob, clock: systemClock })
   for (const wish of [{ path: 'onion' }, { idempotencyKey: 'a' }] as const)
     await assert.rejects(
-      control.call('send', { to: ann.id, type: 'data', payload: '', ...wish }),
+      control.call('send', { to: ann.id, type: 'data', payload: new Uint8Array(), ...wish }),
       /add a receipt/,
     )
   await bob.sessions.ping(ann.id)

@@ -258,7 +258,7 @@ test('a ping resolves after a short queue, and flush after a long one', async (t
 test('the control method counts no subscriber whose link is dead', async (t) => {
   const { network, clock, alice, bob } = await distantAgents(t, narrow)
   await network.run(bob.topics.subscribe('news', () => {}).ready)
-  const params = { topic: 'news', type: 'data', payload: 'aGk' }
+  const params = { topic: 'news', type: 'data', payload: new Uint8Array(2) }
   const publish = () => network.run(localControl({ agent: alice, clock }).call('publish', params))
   assert.equal((await publish()).delivered, 1)
   network.stall(600_000)

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { base64urlEncode } from '@myelin/base'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Received } from '@myelin/fabric'
 import { createAgent } from '@myelin/node'
@@ -30,7 +29,7 @@ test('a listener gets the types that it named, in order; the others are shown', 
   listeners.take(message('echo'))
   for (const kind of ['message', 'request']) {
     const next = await listeners.next({ waitMs: 5000 }, { clock, signal })
-    assert.deepEqual([next.message?.kind, next.message?.payload], [kind, base64urlEncode(payload)])
+    assert.deepEqual([next.message?.kind, next.message?.payload], [kind, payload])
   }
   assert.deepEqual(await Promise.all(taken), [undefined, undefined])
   assert.deepEqual(await listeners.next({ waitMs: 1 }, { clock, signal }), {})

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
-import { connect, type Socket } from 'node:net'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { after, test } from 'node:test'
-import { base64urlEncode, utf8Encode } from '@myelin/base'
+import { utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import {
   type Control,
@@ -15,9 +14,9 @@ import {
   createLogger,
   localControl,
   type NodeAgent,
-  serveControl,
+  serveHome,
 } from '@myelin/node'
-import { controlLineBytesMax, controlRequestsMax } from '../../../daemon/src/control/limits.ts'
+import { encodeFrame, FrameReader, op } from '../../../../packages/door/src/protocol/door-frame.ts'
 
 const root = mkdtempSync(join(tmpdir(), 'myelin-control-'))
 after(() => rmSync(root, { recursive: true }))
@@ -29,7 +28,7 @@ function newHome(): string {
   return join(root, String(homes))
 }
 
-const payload = (text: string) => base64urlEncode(utf8Encode(text))
+const payload = utf8Encode
 
 interface Scene extends AsyncDisposable {
   readonly home: string
@@ -46,7 +45,7 @@ async function scene(): Promise<Scene> {
   const alice = stack.use(await createAgent({ name: 'alice', home, listen: [door] }))
   const bob = stack.use(await createAgent({ name: 'bob' }))
   await meet(alice, bob)
-  stack.use(await serveControl(alice, { home }))
+  stack.use(await serveHome(alice, { home }))
   const control = stack.use(await connectControl(home))
   return { home, alice, bob, control, [Symbol.asyncDispose]: () => stack.disposeAsync() }
 }
@@ -57,28 +56,32 @@ async function meet(alice: NodeAgent, bob: NodeAgent): Promise<void> {
   await bob.sessions.ping(alice.id)
 }
 
-/** A caller that writes what it likes. */
-async function rawCaller(home: string) {
-  const socket: Socket = connect(join(home, 'control.sock'))
-  const lines = createInterface({ input: socket })[Symbol.asyncIterator]()
-  const next = async (): Promise<Answer> => {
-    const { value, done } = await lines.next()
-    return done === true ? {} : (JSON.parse(value) as Answer)
+/** A program that says hello with these options. Resolves with the answer to its call, or the error. */
+async function callAs(path: string, hellos: readonly object[], method: string) {
+  const socket = connect(path)
+  for (const options of hellos)
+    socket.write(
+      encodeFrame({ op: op.hello, id: 1, options: JSON.stringify({ version: 1, ...options }) }),
+    )
+  socket.write(encodeFrame({ op: op.call, id: 2, type: method }))
+  const frames = new FrameReader()
+  const answers: Record<string, unknown>[] = []
+  for await (const chunk of socket) {
+    frames.push(
+      chunk,
+      ({ id, payload }) => void (id !== 1 && answers.push(JSON.parse(`${payload}`))),
+    )
+    if (answers.length > 0) break
   }
-  return { socket, next, [Symbol.dispose]: () => void socket.destroy() }
-}
-
-interface Answer {
-  readonly id?: number | null
-  readonly result?: unknown
-  readonly error?: { readonly code: string; readonly message: string; readonly kind: string }
+  return answers[0] ?? {}
 }
 
 test('the socket is for this user alone', { skip: process.platform === 'win32' }, async () => {
   await using around = await scene()
-  const info = statSync(join(around.home, 'control.sock'))
+  const info = statSync(join(around.home, 'door.sock'))
   assert.ok(info.isSocket())
   assert.equal(info.mode & 0o777, 0o600)
+  assert.equal(statSync(join(around.home, 'door.key')).mode & 0o777, 0o600)
   assert.equal(statSync(around.home).mode & 0o777, 0o700)
 })
 
@@ -127,7 +130,7 @@ test('a type of one’s own needs to be called that, or it is refused as a typin
 test('the errors of methods keep their code, message and kind', async () => {
   await using around = await scene()
   const { alice, bob, control } = around
-  const send = { type: 'data', payload: '' }
+  const send = { type: 'data', payload: payload('') }
   const stranger = (await createAgent()).id
   await control.call('trust-add', { agent: bob.id, name: 'bob' })
   const faults: readonly (readonly [() => Promise<unknown>, object])[] = [
@@ -173,7 +176,12 @@ test('a request that nobody answers ends at its deadline', async () => {
   const { bob, control } = around
   const { promise, resolve } = Promise.withResolvers<Uint8Array>()
   bob.handle('echo', () => promise)
-  const call = control.call('request', { to: 'bob', type: 'echo', payload: '', timeoutMs: 50 })
+  const call = control.call('request', {
+    to: 'bob',
+    type: 'echo',
+    payload: payload(''),
+    timeoutMs: 50,
+  })
   await assert.rejects(call, { code: 'SESSION_REQUEST_TIMEOUT', kind: 'recoverable' })
   resolve(new Uint8Array())
 })
@@ -246,45 +254,60 @@ test('two peers of one name are told apart by their ids', async () => {
 
 test('a caller hears what is wrong with a call, and may go on', async () => {
   await using around = await scene()
-  using raw = await rawCaller(around.home)
-  raw.socket.write('{"id":1,"method":"dance"}\n{"id":2,"method":"trust-list"}\n')
-  const fault = await raw.next()
-  assert.deepEqual([fault.id, fault.error?.code, fault.error?.kind], [1, 'NODE_CONTROL', 'usage'])
-  assert.equal((await raw.next()).id, 2)
-})
-
-test('a caller that speaks no JSON is told so and hung up on', async () => {
-  await using around = await scene()
-  using raw = await rawCaller(around.home)
-  raw.socket.write('GET / HTTP/1.1\n')
-  assert.deepEqual(await raw.next(), {
-    id: null,
-    error: { code: 'NODE_CONTROL', message: 'a line must be JSON', kind: 'usage' },
+  const { control } = around
+  await assert.rejects(control.call('dance' as never, {} as never), {
+    code: 'NODE_CONTROL',
+    kind: 'usage',
+    message: /vault-set/,
   })
-  assert.deepEqual(await raw.next(), {})
+  assert.equal((await control.call('trust-list', {})).entries.length, 1)
 })
 
-test('a line without an end is cut off at its bound', async () => {
+test('only a program with the key of the home is a command', async () => {
   await using around = await scene()
-  using raw = await rawCaller(around.home)
-  raw.socket.write(new Uint8Array(controlLineBytesMax + 1).fill(0x20))
-  assert.match((await raw.next()).error?.message ?? '', /^a line can have at most \d+ bytes$/)
-  assert.deepEqual(await raw.next(), {})
+  const path = join(around.home, 'door.sock')
+  const key = readFileSync(join(around.home, 'door.key'), 'utf8')
+  assert.ok('entries' in (await callAs(path, [{ key }], 'trust-list')))
+  assert.ok('restraints' in (await callAs(path, [{ key }], 'restraints')))
+  assert.equal((await callAs(path, [{}], 'trust-list')).code, 'NODE_DOOR_FORBIDDEN')
+  assert.equal((await callAs(path, [{}], 'restraints')).reason, 'unknown_method')
+  for (const wrong of ['0'.repeat(64), key.slice(1), `${key}0`])
+    assert.equal((await callAs(path, [{ key: wrong }], 'trust-list')).reason, 'wrong_key')
+  // A limited socket says hello for its program.
+  const limited = { types: ['data'] }
+  assert.equal((await callAs(path, [limited, { key }], 'trust-list')).code, 'NODE_DOOR')
+  assert.equal((await callAs(path, [{ key }, limited], 'trust-list')).code, 'NODE_DOOR_FORBIDDEN')
 })
 
-test('calls beyond the bound are refused while the others run', async () => {
+test('commands go on when the key is lost or cut short', async () => {
   await using around = await scene()
-  const { promise, resolve } = Promise.withResolvers<Uint8Array>()
-  around.bob.handle('echo', () => promise)
-  using raw = await rawCaller(around.home)
-  const params = { to: 'bob', type: 'echo', payload: '' }
-  for (let id = 0; id <= controlRequestsMax; id += 1)
-    raw.socket.write(`${JSON.stringify({ id, method: 'request', params })}\n`)
-  const refused = await raw.next()
-  assert.equal(refused.id, controlRequestsMax)
-  assert.match(refused.error?.message ?? '', /calls are in progress/)
-  resolve(new Uint8Array())
-  assert.equal((await raw.next()).error, undefined)
+  const path = join(around.home, 'door.key')
+  for (const damage of [() => rmSync(path), () => writeFileSync(path, '')]) {
+    damage()
+    await using control = await connectControl(around.home)
+    assert.equal((await control.call('trust-list', {})).entries.length, 1)
+  }
+})
+
+test('the largest message passes in both directions', async () => {
+  await using around = await scene()
+  around.bob.handle('echo', (message) => message.payload)
+  const bytes = new Uint8Array(15 * 2 ** 20).fill(7)
+  const answer = await around.control.call('request', { to: 'bob', type: 'echo', payload: bytes })
+  assert.ok(Buffer.compare(answer.payload, bytes) === 0)
+})
+
+test('a call that its command gives up ends at the peer', async () => {
+  await using around = await scene()
+  const [stop, ended] = [new AbortController(), Promise.withResolvers<Uint8Array>()]
+  around.bob.handle('echo', ({ signal }) => {
+    signal.addEventListener('abort', () => ended.resolve(new Uint8Array()))
+    stop.abort()
+    return ended.promise
+  })
+  const params = { to: 'bob', type: 'echo', payload: payload('') }
+  await assert.rejects(around.control.call('request', params, stop), { name: 'AbortError' })
+  await ended.promise
 })
 
 test('calls in progress hear that the daemon ends, and the socket is gone', async () => {
@@ -300,12 +323,12 @@ test('calls in progress hear that the daemon ends, and the socket is gone', asyn
     begin()
     return promise
   })
-  const server = await serveControl(alice, { home })
+  const server = await serveHome(alice, { home })
   await using control = await connectControl(home)
-  const call = control.call('request', { to: 'bob', type: 'echo', payload: '' })
+  const call = control.call('request', { to: 'bob', type: 'echo', payload: payload('') })
   await begun
-  const failed = assert.rejects(call, { code: 'NODE_CONTROL', message: /shutting down/ })
-  await server.close()
+  const failed = assert.rejects(call, { code: 'NODE_CONTROL', kind: 'recoverable' })
+  await server[Symbol.asyncDispose]()
   await failed
   resolve(new Uint8Array())
   await assert.rejects(connectControl(home), { code: 'NODE_DAEMON_ABSENT', message: /myelin up/ })
@@ -313,7 +336,7 @@ test('calls in progress hear that the daemon ends, and the socket is gone', asyn
 
 test('one daemon serves a home', async () => {
   await using around = await scene()
-  const second = serveControl(around.alice, { home: around.home })
+  const second = serveHome(around.alice, { home: around.home })
   await assert.rejects(second, { code: 'NODE_DAEMON_RUNS', message: /stop it first/ })
 })
 
@@ -323,7 +346,7 @@ test('no token and no payload reaches the log', async () => {
   const logger = createLogger({ level: 'trace', format: 'json', sink })
   const home = newHome()
   await using alice = await createAgent({ home, logger, listen: [`/memory/control-${homes}`] })
-  await using _server = await serveControl(alice, { home, logger })
+  await using _server = await serveHome(alice, { home, logger })
   await using control = await connectControl(home)
   const { token } = await control.call('invite', {})
   await using bob = await createAgent({ name: 'bob', logger })
@@ -334,8 +357,9 @@ test('no token and no payload reaches the log', async () => {
   await control.call('request', { to: 'bob', type: 'echo', payload: secret })
   await assert.rejects(control.call('join', { token: `${token}x` }))
   const log = lines.join('')
+  const key = readFileSync(join(home, 'door.key'), 'utf8')
   assert.ok(log.includes('peer-connected'))
-  for (const word of [token.slice(60), secret, 'a secret of ours']) assert.ok(!log.includes(word))
+  for (const word of [token.slice(60), key, 'a secret of ours']) assert.ok(!log.includes(word))
 })
 
 test('the commands reach the agent of a program that lets them', async (t) => {
@@ -354,8 +378,10 @@ test('the commands reach the agent of a program that lets them', async (t) => {
 test('the home is read once for calls that arrive together, and again for the next', async (t) => {
   await using around = await scene()
   const { mock } = t.mock.method(coreOf(around.alice).homeWatch, 'refresh')
+  // The watch also reads the home by its own timer.
+  const reads = () => mock.calls.filter(({ stack }) => stack.stack?.includes('refreshHome')).length
   await Promise.all(Array.from({ length: 10 }, () => around.control.call('status', {})))
-  assert.equal(mock.callCount(), 1)
+  assert.equal(reads(), 1)
   await around.control.call('status', {})
-  assert.equal(mock.callCount(), 2)
+  assert.equal(reads(), 2)
 })

@@ -1,13 +1,13 @@
 // What the methods of the releases accept, how they word a refusal, and who may call them at the door.
-// Methods and parameters may be added. A line of the file must never change.
+// Methods and parameters may be added. A line about a method that programs may call must never change.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { checkParams } from '@myelin/feature'
+import { programCalls } from '@myelin/fixtures/agents/door-world'
 import { builtInFeatures } from '../../../agent/src/features/feature-list.ts'
-import { checkParams } from '../../../daemon/src/control/control-lines.ts'
 import { loadMethods } from '../../../daemon/src/control/method-table.ts'
-import { doorOffers } from '../../../daemon/src/door/door-offers.ts'
 
 const texts = ['', 'a', 'a b', 'none', 'x'.repeat(65), 'x'.repeat(1025), '\0', '\ud800']
 const numbers = [0, 1, -1, 0.5, 1000, 70_000, 86_400_001, 2 ** 40, 2 ** 53]
@@ -16,7 +16,7 @@ const lists = [[], ['a'], [''], [1], [change], [{ kind: 'set' }], Array(17).fill
 const probes = [undefined, null, true, ...texts, ...numbers, ...lists, {}, new Uint8Array(1)]
 
 async function presentLines() {
-  const lines = [...(await doorOffers())].map(([name, { caller }]) => `${name} is for ${caller}`)
+  const lines = [...(await programCalls())].map(([name, { caller }]) => `${name} is for ${caller}`)
   for (const [method, { schema }] of await loadMethods(builtInFeatures))
     for (const [name, check] of Object.entries(schema)) {
       const faults = probes.map(

@@ -243,7 +243,7 @@ test('a session that ends is opened again, when the peer is back', async () => {
   assert.ok(events.some(({ event }) => event === 'peer-lost'))
 })
 
-test('metrics are served where the settings say so, and by the control socket', async () => {
+test('metrics are served where the settings say so, and to commands', async () => {
   verifies('R189', 'R161')
   const port = await freePort()
   const home = join(root, 'metrics')
@@ -271,7 +271,7 @@ test('a daemon that cannot open its door leaves nothing behind', async () => {
   await assert.rejects(start({ home, listen: ['/ip4/127.0.0.1/sctp/1'] }), {
     code: 'TRANSPORT_ADDRESS',
   })
-  assert.equal(existsSync(join(home, 'control.sock')), false)
+  assert.equal(existsSync(join(home, 'door.sock')), false)
   await assert.rejects(connectControl(home), { code: 'NODE_DAEMON_ABSENT' })
 })
 

@@ -46,7 +46,7 @@ test('without /proc, a deep home gets a link in a folder that only this user can
 }, (t) => {
   const home = join(dataFolder(t), 'd'.repeat(120))
   mkdirSync(home, { recursive: true })
-  const link = dirname(socketPath(home, 'control.sock', 'darwin'))
+  const link = dirname(socketPath(home, 'door.sock', 'darwin'))
   assert.equal(realpathSync(link), realpathSync(home))
   assert.equal(statSync(dirname(link)).mode & 0o777, 0o700)
 })

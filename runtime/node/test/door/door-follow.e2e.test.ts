@@ -1,12 +1,14 @@
-// Methods of features that stream or carry MessagePack, at the door and at the control socket.
+// Methods of features that stream or carry MessagePack, for programs and for commands.
 
 import assert from 'node:assert/strict'
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { systemClock } from '@myelin/base/system'
 import { type AnyFeature, type CallBasics, parameterFault, perConnection } from '@myelin/feature'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
-import { connectControl, localControl, serveControl } from '@myelin/node'
+import { connectControl, localControl, serveHome } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { decodeMsgpack, encodeMsgpack } from '@myelin/wire'
 import { op, packedFlag } from '../../../../packages/door/src/protocol/door-frame.ts'
@@ -151,8 +153,9 @@ test('values stay what they are, in MessagePack and in JSON, also beyond 1 MiB',
 for (const way of ['socket', 'process'])
   test(`a command follows a method by the ${way}, and ends it by leaving`, async () => {
     await using world = await openWorld()
-    const { host: agent, folder: home, seen } = world
-    await using _server = await serveControl(agent, { home })
+    const { host: agent, folder, seen } = world
+    const home = mkdtempSync(join(folder, 'home-'))
+    await using _server = await serveHome(agent, { home })
     const control =
       way === 'socket' ? await connectControl(home) : localControl({ agent, clock: systemClock })
     const follow = (method: string, value?: unknown) =>

@@ -13,7 +13,7 @@ import { dialDoor } from '@myelin/fixtures/agents/door-client'
 import { attempt, calling, listening } from '@myelin/fixtures/agents/door-world'
 import { eventually } from '@myelin/testkit'
 import { jsonType } from '@myelin/wire'
-import { attachAgent, createAgent, openDoor } from '../../src/index.ts'
+import { attachAgent, createAgent } from '../../src/index.ts'
 
 const newHome = () => mkdtempDisposableSync(join(tmpdir(), 'myelin-'))
 const host = (home: string) =>
@@ -53,15 +53,6 @@ test('an attached program answers during the drain, and returns after a restart'
   const options = { type: 'json', ifUnheard: 'ignore' } as const
   await eventually(async () => (await second.topics.publish('news', 7, options)).delivered === 1)
   await eventually(() => received[0] === 7)
-})
-
-test('a program that opens the door of its home itself keeps working', async () => {
-  using home = newHome()
-  await using office = await host(home.path)
-  await using door = openDoor(office)
-  await door.listen(doorPath(home.path))
-  await using attached = await attachAgent({ socket: doorPath(home.path) })
-  assert.equal(attached.name, 'office')
 })
 
 test('the hosting program can register a type that an attached program has named first', async () => {

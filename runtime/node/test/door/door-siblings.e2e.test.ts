@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { base64urlEncode, silentLogger, utf8Encode } from '@myelin/base'
+import { silentLogger, utf8Encode } from '@myelin/base'
 import { doorPath, listenForDoor } from '@myelin/door/socket'
 import { Refusal } from '@myelin/fabric'
 import { dialDoor } from '@myelin/fixtures/agents/door-client'
@@ -317,7 +317,7 @@ test('mesh topics and pools include the other programs', async () => {
 test('the commands count as another program', async () => {
   await using world = await openOffice('daemon')
   await using control = await connectControl(world.home)
-  const message = { type: 'json', payload: base64urlEncode(utf8Encode('1')) }
+  const message = { type: 'json', payload: utf8Encode('1') }
   await assert.rejects(control.call('send', { to: 'office', ...message }), { code: 'NODE_PEER' })
   const program = await world.attach()
   const kinds: string[] = []

@@ -4,11 +4,12 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import type { DoorClient } from '@myelin/fixtures/agents/door-client'
-import { attempt, calling, openDoorWorld } from '@myelin/fixtures/agents/door-world'
+import { attempt, calling, openDoorWorld, programCalls } from '@myelin/fixtures/agents/door-world'
 import { op, packedFlag } from '../../../../packages/door/src/protocol/door-frame.ts'
-import { doorOffers } from '../../../daemon/src/door/door-offers.ts'
 
-const methods = [...(await doorOffers())].filter(([name]) => /^(?:vault|cluster|claim)-/.test(name))
+const methods = [...(await programCalls())].filter(([name]) =>
+  /^(?:vault|cluster|claim)-/.test(name),
+)
 
 async function resultOf(client: DoorClient, method: string, params: object) {
   client.send({ ...calling(method, params), id: 2 })

@@ -44,14 +44,17 @@ test('a program that reads everything gets nothing of a feature', async () => {
   for (const program of [hearer, reader]) assert.equal(`${(await program.next())?.payload}`, 'data')
 })
 
-test('neither the control socket nor a bridge uses the type of a feature', async () => {
+test('neither a command nor a bridge uses the type of a feature', async () => {
   await using agent = await listening('host')
   const bridge = (crossing: string) => new Crossing({ agent, types: [crossing], nameOf: () => '' })
   const caller = { clock, signal: new AbortController().signal }
   const refusal = /belongs to the agent/
   for (const type of types) {
     await assert.rejects(new ControlListeners(agent).next({ types: [type] }, caller), refusal)
-    assert.throws(() => payloadOf(agent, { type, payload: '', isCustom: true }), refusal)
+    assert.throws(
+      () => payloadOf(agent, { type, payload: new Uint8Array(), isCustom: true }),
+      refusal,
+    )
     assert.throws(() => bridge(type), refusal)
     await assert.rejects(bridge('data').send(agent.id, type, payload), refusal)
   }

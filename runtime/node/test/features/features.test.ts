@@ -238,7 +238,7 @@ test('a declaration that takes what another has is refused by name', async () =>
   await assert.rejects(agent.features.open(notes), /does not have the feature "notes"/)
 })
 
-test('the control socket has the methods of a feature, asks it to forget a peer, and keeps its types from programs', async (t) => {
+test('commands have the methods of a feature, ask it to forget a peer, and keep its types from programs', async (t) => {
   const club: AnyFeature = {
     name: 'club',
     messageTypes: [jsonType({ name: 'club-news' })],
@@ -277,7 +277,7 @@ test('the control socket has the methods of a feature, asks it to forget a peer,
     ['warning', { about: 'club', state: 'warning', says: 'few members' }],
   )
   await assert.rejects(
-    control.call('send', { to: bob.id, type: 'club-news', payload: '' }),
+    control.call('send', { to: bob.id, type: 'club-news', payload: new Uint8Array() }),
     /belongs to the agent itself/,
   )
   const kept = await control.call('trust-remove', { agent: bob.id, keepMemberships: true })

@@ -71,7 +71,10 @@ for (const [kind, { taken, declare }] of Object.entries(kinds))
 test("a feature cannot take one of the agent's control methods", async () => {
   for (const name of (await loadMethods(builtInFeatures)).keys()) {
     const mine = { name: 'mine', open, control: withMethod(name) }
-    await assert.rejects(loadMethods([...builtInFeatures, mine]), { code: 'NODE_FEATURE' }, name)
+    const loading = loadMethods([...builtInFeatures, mine])
+    if (['broadcast', 'connect', 'disconnect'].includes(name))
+      assert.equal((await loading).get(name)?.feature, mine)
+    else await assert.rejects(loading, { code: 'NODE_FEATURE' }, name)
   }
 })
 

@@ -1,8 +1,9 @@
 // What the commands of assistants need of the program that runs them.
 
+import type { Socket } from 'node:net'
 import type { CommandHost, MethodTypes } from '@myelin/command'
 
-/** A connection to the control socket of a running agent. */
+/** A connection to the door of a running agent. */
 export interface AgentConnection<Methods extends MethodTypes<Methods>> extends AsyncDisposable {
   /** False after the agent has gone. Further calls fail then. */
   readonly isOpen: boolean
@@ -19,7 +20,7 @@ export interface AgentHost {
   /** The folder for data that belongs to this user and not to a single agent. */
   userFolder(): string
   /** What `net.connect` takes to reach the agent. */
-  controlSocket(home: string): string
+  homeSocket(home: string): string
   /** Throws `NODE_DAEMON_ABSENT` if the agent is not running. */
   connectAgent<Methods extends MethodTypes<Methods>>(
     home: string,
@@ -27,6 +28,11 @@ export interface AgentHost {
 }
 
 export interface AssistantsCommandHost extends CommandHost, AgentHost {
+  /** One call of a method that takes the connection over. */
+  openCall(
+    home: string,
+    call: { readonly method: string; readonly params: object },
+  ): Promise<{ readonly socket: Socket }>
   /** One call that loads next to nothing, for commands that start often. */
   callAgent<Methods extends MethodTypes<Methods>, Method extends keyof Methods & string>(
     home: string,

@@ -60,11 +60,11 @@ async function reach(host: AgentHost, path: string, start: () => void): Promise<
   let hasLock = false
   try {
     while (Date.now() < endMs) {
-      if (await answers(host.controlSocket(path))) return hasLock
+      if (await answers(host.homeSocket(path))) return hasLock
       if (!hasLock) {
         hasLock = lockStart(path)
         // It may have been started in between.
-        if (hasLock && !(await answers(host.controlSocket(path)))) start()
+        if (hasLock && !(await answers(host.homeSocket(path)))) start()
       }
       await new Promise((resolve) => setTimeout(resolve, lookMs))
     }

@@ -1,5 +1,5 @@
 /**
- * Assistants at an agent in another process, over its control socket. It loads no agent.
+ * Assistants at an agent in another process, through its door. It loads no agent.
  *
  * ```ts
  * // Fragment: the package `myelin` does not export this entry.

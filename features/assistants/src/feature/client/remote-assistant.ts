@@ -1,4 +1,4 @@
-// Assistants and the owner at an agent in another process, over its control socket.
+// Assistants and the owner at an agent in another process, through its door.
 
 import { resolve } from 'node:path'
 import { noTracer } from '@myelin/base'

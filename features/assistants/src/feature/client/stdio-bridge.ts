@@ -5,7 +5,7 @@
 // one effect.
 
 import { randomUUID } from 'node:crypto'
-import { createConnection, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { isError } from '@myelin/base'
@@ -13,10 +13,8 @@ import { isError } from '@myelin/base'
 export interface BridgeOptions {
   readonly input: Readable
   readonly output: Writable
-  /** The parameters with which the assistant joins. */
-  readonly newcomer: Readonly<Record<string, string | number | boolean>>
-  /** Returns the path of the control socket, after starting the agent if necessary. */
-  reach(): Promise<string>
+  /** Joins as an assistant, after starting the agent if necessary. The socket then carries MCP. */
+  join(): Promise<Socket>
   /** Called with a problem that the user should see. */
   note(problem: string): void
 }
@@ -73,16 +71,12 @@ class BridgedSession {
   }
 
   async #connect(forMs: number): Promise<void> {
-    const { newcomer, note, reach } = this.#options
+    const { join, note } = this.#options
     const endMs = performance.now() + forMs
     let noted = ''
     while (!this.#isEnded) {
       try {
-        const socket = createConnection(await reach())
-        await new Promise((resolve, reject) =>
-          socket.once('connect', resolve).once('error', reject),
-        )
-        await this.#join(socket, newcomer)
+        this.#use(await join())
         return
       } catch (error) {
         const reason = isError(error) ? error.message : String(error)
@@ -94,31 +88,12 @@ class BridgedSession {
     }
   }
 
-  async #join(socket: Socket, params: BridgeOptions['newcomer']): Promise<void> {
-    const lines = createInterface({ input: socket })
-    // The end of the socket is handled below.
-    lines.on('error', () => {})
-    const joined = Promise.withResolvers<void>()
-    let isJoined = false
-    lines.on('line', (line) => {
-      if (isJoined) {
-        this.#heard(line)
-        return
-      }
-      const { error } = JSON.parse(line) as { readonly error?: { readonly message: string } }
-      if (error !== undefined) joined.reject(new Error(error.message))
-      else {
-        isJoined = true
-        joined.resolve()
-      }
-    })
-    socket.on('error', () => {})
-    socket.on('close', () => {
-      joined.reject(new Error('the agent of this machine has stopped'))
-      if (isJoined && this.#socket === socket) this.#lost()
-    })
-    socket.write(`${JSON.stringify({ id: 1, method: 'assistant-mcp', params })}\n`)
-    await joined.promise
+  #use(socket: Socket): void {
+    // The end of the socket is handled at `close`.
+    createInterface({ input: socket })
+      .on('error', () => {})
+      .on('line', (line) => this.#heard(line))
+    socket.on('error', () => {}).on('close', () => this.#lost())
     this.#socket = socket
     for (const line of this.#waiting) socket.write(`${line}\n`)
     this.#waiting = []

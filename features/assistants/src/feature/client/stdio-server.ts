@@ -32,8 +32,11 @@ export async function serveAssistant(options: StdioServerOptions): Promise<void>
   await bridge({
     input: process.stdin,
     output: process.stdout,
-    newcomer: { ...newcomer, folder, session: process.pid, ...(project && { project }) },
-    reach: async () => host.controlSocket(await reachHost(host, { home, environment })),
+    join: async () => {
+      const params = { ...newcomer, folder, session: process.pid, ...(project && { project }) }
+      const reached = await reachHost(host, { home, environment })
+      return (await host.openCall(reached, { method: 'assistant-mcp', params })).socket
+    },
     note,
   })
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { type Clock, silentLogger } from '@myelin/base'
 import type { FeatureCall, MethodCalls } from '@myelin/feature'
-import { notRunningFault, parameterFault } from '@myelin/feature'
+import { notRunningFault, parameterFault, perConnection } from '@myelin/feature'
 import { controlOf } from '@myelin/feature/methods'
 import type { AgentId } from '@myelin/identity'
 import type { LocalService } from '../http/local-service.ts'
@@ -15,7 +15,8 @@ import { type TokenMethods, tokenMethods } from './token-protocol.ts'
 
 type Methods = AssistantMethods & TeamMethods & TokenMethods
 
-interface Call extends Pick<FeatureCall<AgentAssistants>, 'signal' | 'takeOver' | 'callMethod'> {
+interface Call
+  extends Pick<FeatureCall<AgentAssistants>, 'signal' | 'connection' | 'upgrade' | 'callMethod'> {
   readonly host: { readonly clock: Clock; readonly fabric: { readonly id: AgentId } }
   readonly slot: { open(): Promise<RunningAssistants> }
   readonly service: LocalService | undefined
@@ -32,49 +33,40 @@ import {
 } from './assistant-sessions.ts'
 
 /** The assistants that have joined on each connection. No other connection can use them. */
-const joined = new WeakMap<AbortSignal, Map<string, Assistant>>()
+const joinedOn = perConnection(() => new Map<string, Assistant>())
 
 const calls: MethodCalls<Methods, Call> = {
-  'assistant-join': async (newcomer, { slot, signal }) => {
+  'assistant-join': async (newcomer, call) => {
+    const { slot, connection } = call
     const assistant = await (await slot.open()).join(newcomer)
-    noteSession(slot, assistant, newcomer, signal)
-    const own = joined.get(signal) ?? new Map<string, Assistant>()
-    joined.set(signal, own)
-    const token = randomUUID()
-    own.set(token, assistant)
+    noteSession(slot, assistant, newcomer, connection)
     const leave = () => void assistant[Symbol.asyncDispose]()
-    if (signal.aborted) leave()
-    else signal.addEventListener('abort', leave, { once: true })
+    if (connection.aborted) leave()
+    else connection.addEventListener('abort', leave, { once: true })
+    const token = randomUUID()
+    joinedOn(call).set(token, assistant)
     return { desk: token, id: assistant.id, address: assistant.address }
   },
   'assistant-mcp': async ({ version, hasChannel = false, ...newcomer }, call) => {
-    const { slot, signal, takeOver } = call
-    if (takeOver === undefined) throw notRunningFault('MCP needs a running agent')
+    const { slot, connection: signal, upgrade } = call
+    if (upgrade === undefined) throw notRunningFault('MCP needs a running agent')
     const { serveAssistantLines } = await import('../mcp/assistant-lines.ts')
     const assistant = await (await slot.open()).join(newcomer)
     noteSession(slot, assistant, newcomer, signal)
-    let write: (line: string) => void = () => {}
-    const server = serveAssistantLines({
-      version,
-      hasChannel,
-      assistant,
-      clock: call.host.clock,
-      network: networkView(call),
-      signal,
-      write: (line) => write(line),
-      logger: silentLogger,
-    })
-    write = takeOver(server).write
-    signal.addEventListener('abort', () => void server.close().catch(() => {}), { once: true })
+    const parts = { version, hasChannel, assistant, signal, logger: silentLogger }
+    upgrade((socket) =>
+      serveAssistantLines(socket, { ...parts, clock: call.host.clock, network: networkView(call) }),
+    )
     return { id: assistant.id, address: assistant.address }
   },
-  'assistant-call': async ({ desk: token, call, given }, { slot, signal }) => {
+  'assistant-call': async ({ desk: token, call: name, given }, call) => {
+    const { slot, signal } = call
     if (token === undefined)
-      return { value: await callOwner(await (await slot.open()).human(), call, given, signal) }
-    const assistant = joined.get(signal)?.get(token)
+      return { value: await callOwner(await (await slot.open()).human(), name, given, signal) }
+    const assistant = joinedOn(call).get(token)
     if (assistant === undefined)
       throw parameterFault('this connection has no such desk; join first')
-    return { value: await callAssistant(assistant, call, given, signal) }
+    return { value: await callAssistant(assistant, name, given, signal) }
   },
   'assistant-leases': async ({ processes = [], paths, files = [], ...place }, { host, slot }) => {
     const { leasesOf } = await slot.open()

@@ -13,7 +13,7 @@ import { isSameProject, projectName } from '../../project-key.ts'
 import type { AssistantRow, MachineDatabase } from '../storage/machine-database.ts'
 import type { SeatClaim } from '../storage/seat-claims.ts'
 
-/** What the control socket knows of a newcomer besides. */
+/** What a command knows of a newcomer besides. */
 export interface Arrival extends Newcomer {
   readonly session?: number | undefined
   readonly process?: number | undefined

@@ -60,7 +60,7 @@ export function attachedClaims(door: ProgramDoor<ClaimMethods>): DoorClaims {
         holding.kind === 'name' ? { ...holding, owner: holding.owner } : holding,
       ),
     prove: async (kind, name) => await client.call('claim-prove', { kind, name }),
-    status: async () => await client.call('door/claim-status', {}),
+    status: async () => await client.call('claim-status', {}),
   }
   return refuseMembers('claims', claims, missing)
 }

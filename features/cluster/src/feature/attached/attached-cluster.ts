@@ -66,32 +66,28 @@ export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster 
   const cluster: DoorCluster = {
     get: async (key, { isLocal = false } = {}) => {
       const params = { key: checkedText('key', key), isLocal: Boolean(isLocal) }
-      const { value, revision } = await client.call('door/cluster-get', params)
+      const { value, revision } = await client.call('cluster-get', params)
       return value === undefined ? undefined : { value, revision }
     },
     put: async (key, value, options = {}) => {
       const condition = checkedCondition('cluster.put', key, options)
-      return await client.callLocked('door/cluster-put', { ...condition, value }, lockIn(options))
+      return await client.callLocked('cluster-put', { ...condition, value }, lockIn(options))
     },
     delete: async (key, options = {}) => {
       const condition = checkedCondition('cluster.delete', key, options)
-      return await client.callLocked('door/cluster-delete', condition, lockIn(options))
+      return await client.callLocked('cluster-delete', condition, lockIn(options))
     },
     list: async (prefix = '') =>
-      (await client.call('door/cluster-list', { prefix: checkedText('prefix', prefix) })).keys,
+      (await client.call('cluster-list', { prefix: checkedText('prefix', prefix) })).keys,
     changes: (options) => {
       checkBaseOptions('cluster.changes', options, changesRules)
       const { prefix, after, signal } = options ?? {}
       return client.changes({
         after,
         signal,
-        now: async () => (await client.call('door/cluster-cursor', {})).cursor,
+        now: async () => (await client.call('cluster-cursor', {})).cursor,
         async *read(after, signal) {
-          for await (const change of client.follow(
-            'door/cluster-changes',
-            { prefix, after },
-            signal,
-          ))
+          for await (const change of client.follow('cluster-changes', { prefix, after }, signal))
             yield { ...change, value: change.value }
         },
       })
@@ -107,16 +103,16 @@ export function attachedCluster(door: ProgramDoor<ClusterMethods>): DoorCluster 
       checkOptions('cluster.propose', options, proposeRules)
       const level = options.level === 'agreed' ? undefined : options.level
       const forMs = doorTimeMs(options.timeoutMs)
-      return await client.call('door/cluster-propose', { topic, value, forMs, level })
+      return await client.call('cluster-propose', { topic, value, forMs, level })
     },
     judge: attachedVoting(client),
     decisions: async () => {
-      const all = await client.collect('door/cluster-decisions', {})
+      const all = await client.collect('cluster-decisions', {})
       return new Map(all.map(({ id, ...decision }) => [id, decision]))
     },
     vote: async (id, isFor) => (await client.call('cluster-vote', { id, isFor })).isCounted,
     status: async () => {
-      const status = await client.call('door/cluster-replica', {})
+      const status = await client.call('cluster-replica', {})
       return { ...status, leader: status.leader, matches: new Map(Object.entries(status.matches)) }
     },
   }

@@ -13,7 +13,7 @@ const pauseMsMin = 5
 /** `signal` ends only the wait. */
 export async function takeLock(
   client: DoorClient<ClusterMethods>,
-  params: ClusterMethods['door/cluster-lock']['params'],
+  params: ClusterMethods['cluster-lock']['params'],
   signal: AbortSignal | undefined,
 ): Promise<ClusterLock> {
   signal?.throwIfAborted()
@@ -22,7 +22,7 @@ export async function takeLock(
   const giveUp = () => channel.abort(signal?.reason)
   signal?.addEventListener('abort', giveUp)
   const take = async (methods: DoorMethods<ClusterMethods>): Promise<ClusterLock> => {
-    const opened = await methods.follow('door/cluster-lock', params, channel.signal)
+    const opened = await methods.follow('cluster-lock', params, channel.signal)
     const values = opened[Symbol.asyncIterator]()
     const { lock, fence } = (await values.next()).value
     const lease = new Lease(params.key, clock)
@@ -33,13 +33,13 @@ export async function takeLock(
     if (closeSignal.aborted) lose()
     values.next().then(lose, lose)
     const ask = async () =>
-      (await methods.call('door/cluster-lease', { lock }, channel.signal)).remainingMs
+      (await methods.call('cluster-lease', { lock }, channel.signal)).remainingMs
     lease.keep(await ask(), () => ask().catch(() => 0), pauseMsMin)
     const release = async () => {
       lease.release()
       // The lock is released behind the writes that were made under it.
       if (!channel.signal.aborted)
-        await client.send(() => methods.call('door/cluster-unlock', { lock })).catch(() => {})
+        await client.send(() => methods.call('cluster-unlock', { lock })).catch(() => {})
       channel.abort()
     }
     const assertHeld = () => lease.assertHeld()

@@ -4,8 +4,7 @@ import { exceptionFields } from '@myelin/base/exceptions'
 import type { DoorMethods } from '@myelin/feature'
 import type { DoorClient } from '@myelin/feature/attached'
 import type { AgentId } from '@myelin/identity'
-import type { DoorProposal } from '../door-protocol.ts'
-import type { ClusterMethods } from '../protocol.ts'
+import type { ClusterMethods, DoorProposal } from '../protocol.ts'
 
 /** Says whether the agent votes for a proposal. */
 export type Voter = (value: Uint8Array, from: AgentId) => boolean | Promise<boolean>
@@ -24,11 +23,11 @@ export function attachedVoting(
       client.door.logger.log('error', 'cluster-judge-failed', exceptionFields(error))
     }
     // The agent logs a vote that is missing.
-    await methods.call('door/cluster-verdict', { proposal: one.proposal, isFor }).catch(() => {})
+    await methods.call('cluster-verdict', { proposal: one.proposal, isFor }).catch(() => {})
   }
   const open = (topic: string) =>
     client.keep(`the voting on "${topic}"`, async (methods, signal) => {
-      const proposals = await methods.follow('door/cluster-judge', { topic }, signal)
+      const proposals = await methods.follow('cluster-judge', { topic }, signal)
       const serve = async () => {
         for await (const proposal of proposals) void answer(methods, topic, proposal)
       }

@@ -18,7 +18,7 @@ export function watchCluster(
   let hasMissed = false
   let wasOpen = false
   return client.keep('the watcher of the cluster', async (methods, signal) => {
-    const events = await methods.follow('door/cluster-events', {}, signal)
+    const events = await methods.follow('cluster-events', {}, signal)
     hasMissed = wasOpen
     wasOpen = true
     const ended = new AbortController()
@@ -61,8 +61,8 @@ async function keysAt(
 ): Promise<readonly string[] | undefined> {
   while (!signal.aborted)
     try {
-      if (!(await methods.call('door/cluster-member', {}, signal)).isMember) return []
-      return (await methods.call('door/cluster-list', {}, signal)).keys
+      if (!(await methods.call('cluster-member', {}, signal)).isMember) return []
+      return (await methods.call('cluster-list', {}, signal)).keys
     } catch {
       await client.pause(signal)
     }

@@ -15,7 +15,7 @@ export const clusterDelete = defineCommand({
     const condition = conditionOf(options)
     await using control = await host.openAgent<ClusterMethods>(options)
     const wasThere = (await control.call('cluster-get', { key }, signal)).value !== undefined
-    const deleted = await control.call('cluster-put', { key, ...condition }, signal)
+    const deleted = await control.call('cluster-delete', { key, ...condition }, signal)
     requireDone(key, deleted)
     output.result({ key, ...deleted, wasThere }, () => [
       `${wasThere ? 'deleted' : 'the cluster has no value called'} ${printable(key)}`,

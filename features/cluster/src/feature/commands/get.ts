@@ -1,6 +1,5 @@
 // myelin cluster get: reads a value.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
 import {
   agentOptions,
   CliError,
@@ -11,6 +10,7 @@ import {
   showValue,
 } from '@myelin/command'
 import type { ClusterMethods } from '../protocol.ts'
+import { valueBytes } from '../value-bytes.ts'
 
 export const clusterGet = defineCommand({
   name: 'cluster get',
@@ -28,7 +28,7 @@ export const clusterGet = defineCommand({
     const found = await control.call('cluster-get', { key }, signal)
     if (found.value === undefined)
       throw new CliError('CLI_INPUT', `the cluster has no value called ${key}`)
-    const value = base64urlDecode(found.value) ?? emptyBytes
+    const value = valueBytes(found.value)
     const document = { key, revision: found.revision, ...showValue(value) }
     printStored(output, { document, value, isRaw: options.raw })
     return 0

@@ -1,6 +1,6 @@
 // myelin cluster propose: asks the members for a decision.
 
-import { base64urlEncode, packetPayloadBytesMax } from '@myelin/base'
+import { packetPayloadBytesMax } from '@myelin/base'
 import {
   agentOptions,
   defineCommand,
@@ -9,6 +9,7 @@ import {
   timeoutMsMax,
   usageError,
 } from '@myelin/command'
+import { describeDecision } from '../decision-summary.ts'
 import type { ClusterMethods } from '../protocol.ts'
 
 const levels = ['raft', 'pbft', 'dag', 'gossip'] as const
@@ -45,7 +46,7 @@ export const clusterPropose = defineCommand({
     const level = levels.find((name) => name === options.level)
     if (options.level !== undefined && level === undefined)
       throw usageError(`--level must be raft, pbft, dag or gossip, not "${options.level}"`)
-    const value = base64urlEncode(await textOrInput(operands.value, packetPayloadBytesMax))
+    const value = await textOrInput(operands.value, packetPayloadBytesMax)
     await using control = await host.openAgent<ClusterMethods>(options)
     const forMs = durationOption('for', options.for, timeoutMsMax)
     const params = {
@@ -54,7 +55,8 @@ export const clusterPropose = defineCommand({
       ...(forMs !== undefined && { forMs }),
       ...(level !== undefined && { level }),
     }
-    const decision = await control.call('cluster-propose', params, context.signal)
+    const decided = await control.call('cluster-propose', params, context.signal)
+    const decision = { ...describeDecision('', decided), level: decided.level }
     const { outcome, votesFor, votesAgainst, voters } = decision
     const among = decision.level === 'gossip' ? 'agents (best effort)' : 'members'
     output.result(decision, () => [

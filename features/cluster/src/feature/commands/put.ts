@@ -1,6 +1,6 @@
 // myelin cluster put: stores a value.
 
-import { base64urlEncode, packetPayloadBytesMax } from '@myelin/base'
+import { packetPayloadBytesMax } from '@myelin/base'
 import { agentOptions, defineCommand, textOrInput } from '@myelin/command'
 import type { ClusterMethods } from '../protocol.ts'
 import { conditionOf, requireDone, revisionOption } from './revision-option.ts'
@@ -29,8 +29,10 @@ export const clusterPut = defineCommand({
     // Until `signal` is read, Ctrl-C ends the wait for the input.
     const bytes = value === undefined ? undefined : await textOrInput(value, packetPayloadBytesMax)
     await using control = await host.openAgent<ClusterMethods>(options)
-    const params = { key, ...(bytes && { value: base64urlEncode(bytes) }), ...condition }
-    const stored = await control.call('cluster-put', params, context.signal)
+    const params = { key, ...condition }
+    const stored = await (bytes === undefined
+      ? control.call('cluster-delete', params, context.signal)
+      : control.call('cluster-put', { ...params, value: bytes }, context.signal))
     requireDone(key, stored)
     output.result(stored, () => [`revision ${stored.revision}`])
     return 0

@@ -10,8 +10,7 @@ import {
   storedLine,
 } from '@myelin/command'
 import { removedText, supersededText } from '../../cluster-members.ts'
-import type { ControlClusterMember } from '../door-protocol.ts'
-import type { ClusterMethods } from '../protocol.ts'
+import type { ClusterMethods, ControlClusterMember } from '../protocol.ts'
 
 export const clusterStatus = defineCommand({
   name: 'cluster status',

@@ -1,6 +1,5 @@
 // myelin cluster watch: prints changes of the values as they take effect.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
 import {
   agentOptions,
   defineCommand,
@@ -10,9 +9,7 @@ import {
   storedLine,
 } from '@myelin/command'
 import type { ClusterMethods } from '../protocol.ts'
-
-/** How long one call to the agent waits for a change. */
-const turnMs = 30_000
+import { valueBytes } from '../value-bytes.ts'
 
 export const clusterWatch = defineCommand({
   name: 'cluster watch',
@@ -36,20 +33,14 @@ export const clusterWatch = defineCommand({
     const count = numberOption('count', options.count, { min: 1, max: Number.MAX_SAFE_INTEGER })
     await using control = await host.openDaemon<ClusterMethods>(options)
     const { prefix, after } = options
-    let from: object = {
-      ...(prefix && { prefix }),
-      ...(after ? { after } : { isReset: after === '' }),
-    }
-    for (let left = count ?? Number.POSITIVE_INFINITY; left > 0 && !signal.aborted; ) {
-      const page = await control.call('cluster-changes', { ...from, timeoutMs: turnMs }, signal)
-      from = { isNext: true }
-      for (const { value, ...change } of page.changes.slice(0, left)) {
-        left -= 1
-        const bytes = value === undefined ? undefined : (base64urlDecode(value) ?? emptyBytes)
-        const shown = bytes && showValue(bytes)
-        const text = shown === undefined ? change.kind : payloadLine(shown)
-        output.record({ ...change, ...shown }, () => storedLine(output, `${change.key}: ${text}`))
-      }
+    const changes = await control.follow('cluster-changes', { prefix, after }, signal)
+    let left = count ?? Number.POSITIVE_INFINITY
+    for await (const { value, ...change } of changes) {
+      const shown = value === undefined ? undefined : showValue(valueBytes(value))
+      const text = shown === undefined ? change.kind : payloadLine(shown)
+      output.record({ ...change, ...shown }, () => storedLine(output, `${change.key}: ${text}`))
+      left -= 1
+      if (left === 0) break
     }
     return 0
   },

@@ -1,6 +1,6 @@
 // myelin bundle receive: takes the oldest bundle that has arrived for this agent.
 
-import { base64urlDecode, emptyBytes, utf8Decode } from '@myelin/base'
+import { base64urlEncode, utf8Decode } from '@myelin/base'
 import { agentOptions, defineCommand, printable, timeoutOf, timeoutOption } from '@myelin/command'
 import type { BundleMethods } from '../protocol.ts'
 
@@ -26,11 +26,12 @@ export const bundleReceive = defineCommand({
       control.call('bundle-receive', params, signal),
       'waiting for a bundle; you can stop with Ctrl-C, and later bundles are kept',
     )
-    const bytes = base64urlDecode(received.payload) ?? emptyBytes
+    const bytes = received.payload
+    const payload = base64urlEncode(bytes)
     const text = utf8Decode(bytes)
-    output.result(received, () => [
+    output.result({ ...received, payload }, () => [
       `from ${printable(received.source)}, ${bytes.length} bytes:`,
-      text === undefined ? received.payload : printable(text),
+      text === undefined ? payload : printable(text),
     ])
     return 0
   },

@@ -1,6 +1,5 @@
 // myelin bundle send: sends a message that waits until its recipient can be reached.
 
-import { base64urlEncode } from '@myelin/base'
 import type { AgentChoice, CommandHost, DefineCommand } from '@myelin/command'
 import { agentOptions, defineCommand, numberOption, textOrInput } from '@myelin/command'
 import type { BundleMethods } from '../protocol.ts'
@@ -38,9 +37,8 @@ export const bundleSend = define({
   run: async ({ operands, options, host, output, signal }) => {
     const hours = numberOption('hours', options.hours, { min: 1, max: lifetimeHoursMax }) ?? 24
     const messageBytesMax = await host.messageBytesMax(options)
-    const written = await textOrInput(operands.payload, messageBytesMax)
+    const payload = await textOrInput(operands.payload, messageBytesMax)
     await using control = await host.openAgent<BundleMethods>(options)
-    const payload = base64urlEncode(written)
     const params = {
       to: operands.to,
       payload,

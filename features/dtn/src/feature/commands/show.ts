@@ -1,6 +1,5 @@
 // myelin bundle show: one bundle, block by block.
 
-import { base64urlDecode, emptyBytes } from '@myelin/base'
 import { agentOptions, alignColumns, defineCommand, printable } from '@myelin/command'
 import type { BundleMethods } from '../protocol.ts'
 
@@ -14,7 +13,7 @@ export const bundleShow = defineCommand({
     const { blockTypes, decodeBundle } = await import('../../index.ts')
     await using control = await host.openAgent<BundleMethods>(options)
     const { bundle, bytes } = await control.call('bundle-show', { id: operands.id }, signal)
-    const decoded = decodeBundle(base64urlDecode(bytes) ?? emptyBytes)
+    const decoded = decodeBundle(bytes)
     const names = new Map<number, string>(
       Object.entries(blockTypes).map(([name, type]) => [type, name]),
     )

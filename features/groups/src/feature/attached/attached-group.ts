@@ -93,7 +93,7 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
   }
 
   async send(type: string, payload: Uint8Array): Promise<string> {
-    const sending = this.#client.call('door/group-publish', { group: this.id, type, payload })
+    const sending = this.#client.call('group-publish', { group: this.id, type, payload })
     return (await this.#client.door.hold(sending)).id
   }
 
@@ -140,13 +140,13 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
   }
 
   async update(): Promise<void> {
-    await this.#change(this.#client.call('door/group-update', { group: this.id }))
+    await this.#change(this.#client.call('group-update', { group: this.id }))
   }
 
   async amend(charter: Partial<Charter>): Promise<void> {
     checkOptions('group.amend', charter, amendRules)
     const params = { group: this.id, name: charter.name, ...charterParams(charter) }
-    await this.#change(this.#client.call('door/group-amend', params))
+    await this.#change(this.#client.call('group-amend', params))
   }
 
   async leave(): Promise<void> {
@@ -169,7 +169,7 @@ export class AttachedGroup implements DoorGroup<AsyncReads> {
 function attachedBallots(client: GroupClient, mirror: GroupMirror): DoorBallots<AsyncReads> {
   const group = mirror.id
   const list = async (id?: string) =>
-    (await client.call('door/group-ballots', { group, id })).ballots.map(wholeBallot)
+    (await client.call('group-ballots', { group, id })).ballots.map(wholeBallot)
   return {
     list: () => client.read('ballots.list', list),
     get: (id) => client.read('ballots.get', async () => (await list(String(id)))[0]),
@@ -178,7 +178,7 @@ function attachedBallots(client: GroupClient, mirror: GroupMirror): DoorBallots<
       checkOptions('ballots.propose', options, proposeRules)
       const { choices, forMs } = options
       const params = { group, question, choices: choices && [...choices], forMs }
-      return wholeBallot(await client.call('door/group-poll', params))
+      return wholeBallot(await client.call('group-poll', params))
     },
     vote: async (proposal, choice) =>
       void (await client.call('group-vote', { group, proposal, choice })),

@@ -39,22 +39,22 @@ export function attachedGroups(door: ProgramDoor<GroupMethods>): DoorGroups<Asyn
     },
     enter: async (group, via, options = {}) => {
       checkOptions('groups.enter', options, signalRules)
-      return await handleOf(await client.call('door/group-enter', { group, via }, options.signal))
+      return await handleOf(await client.call('group-enter', { group, via }, options.signal))
     },
     renew: async (group, options = {}) => {
       checkOptions('groups.renew', options, createGroupRules)
       const params = { group, suite: options.suite, ...charterParams(options) }
-      const next = await handleOf(await client.call('door/group-renew', params))
+      const next = await handleOf(await client.call('group-renew', params))
       for (const { mirror } of handles.values()) await mirror.refresh().catch(() => {})
       return next
     },
-    open: async (group) => await handleOf(await client.call('door/group-state', { group })),
+    open: async (group) => await handleOf(await client.call('group-state', { group })),
     list: async () => await Promise.all((await client.call('group-list', {})).groups.map(handleOf)),
-    invitations: async () => (await client.call('door/group-invitations', {})).invitations,
+    invitations: async () => (await client.call('group-invitations', {})).invitations,
     decline: async (group) => void (await client.call('group-decline', { group })),
     forget: async (group) => {
-      const { id } = await client.call('door/group-state', { group })
-      await client.call('door/group-forget', { group })
+      const { id } = await client.call('group-state', { group })
+      await client.call('group-forget', { group })
       handles.get(id)?.mirror.close()
       // The name also stands for the groups that this one has renewed.
       for (const { mirror } of id === group ? [] : handles.values())

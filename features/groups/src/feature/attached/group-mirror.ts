@@ -30,10 +30,10 @@ export class GroupMirror {
     this.#closing.signal.addEventListener('abort', closed)
     this.#channel = client.keep(`the group ${id}`, async (methods, signal) => {
       try {
-        const events = await methods.follow('door/group-watch', { group: id }, signal)
-        const { ballots } = await methods.call('door/group-ballots', { group: id }, signal)
+        const events = await methods.follow('group-watch', { group: id }, signal)
+        const { ballots } = await methods.call('group-ballots', { group: id }, signal)
         const before = this.#state
-        this.#state = await methods.call('door/group-state', { group: id }, signal)
+        this.#state = await methods.call('group-state', { group: id }, signal)
         if (before !== undefined && before.authenticator !== this.#state.authenticator)
           client.door.logger.log('warn', 'group-events-missed', { group: id })
         return {
@@ -74,7 +74,7 @@ export class GroupMirror {
   /** The agent answers in the order of the calls, so the state never goes back. */
   async refresh(): Promise<DoorGroupState> {
     await this.#client.send(async (methods) => {
-      this.#state = await methods.call('door/group-state', { group: this.id })
+      this.#state = await methods.call('group-state', { group: this.id })
     })
     return this.state
   }

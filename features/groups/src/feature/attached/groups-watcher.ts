@@ -16,8 +16,8 @@ export async function watchGroups(
   /** The invitations and the joined groups that were there at the start, or have been reported. */
   let known: Set<string> | undefined
   const kept = client.keep('the watcher of the groups', async (methods, signal) => {
-    const events = await methods.follow('door/group-events', {}, signal)
-    const { invitations } = await methods.call('door/group-invitations', {}, signal)
+    const events = await methods.follow('group-events', {}, signal)
+    const { invitations } = await methods.call('group-invitations', {}, signal)
     const { groups } = await methods.call('group-list', {}, signal)
     const isAwaited = (id: string) =>
       known?.has(`joined ${id}`) ||

@@ -19,7 +19,7 @@ export interface CommandWorkerTerms extends CommandTerms {
   readonly signal: AbortSignal
 }
 
-/** A connection can have 32 calls in progress. The others are for the channel, the heartbeat and the drain. */
+/** Calls with output and results in progress. Further ones wait here, so that the heartbeat does not queue behind them. */
 const callsMax = 24
 /** The signal that stops a service may reach a command so long before its worker, in ms. */
 const signalLagMs = 1000

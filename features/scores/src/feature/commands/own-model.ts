@@ -37,7 +37,7 @@ export const modelCommit = defineCommand({
     const model = tableModelFromFile(bytes)
     if (!model.ok)
       throw new CliError('CLI_INPUT', `cannot use ${operands.file} as the model: ${model.fault}`)
-    // A model that does not fit may be too large for the control socket, too.
+    // A model that does not fit may be too large for a call, too.
     quantiseModel(model.value)
     await using control = await host.openAgent<ScoreMethods>(options)
     const params = { file: base64urlEncode(bytes), replace: options.replace }

@@ -1,6 +1,6 @@
 // How the commands of shares reach their agent, and find it again after its restart.
 
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { setInterval } from 'node:timers'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -17,8 +17,15 @@ import { reconnectBackoff } from '../../limits.ts'
 import type { ShareMethods } from '../methods.ts'
 
 export interface SharesCommandHost extends CommandHost, ServiceHost<object> {
-  /** The control socket of the agent that the command line means, whether it runs or not. */
-  socketOf(choice: AgentChoice): Promise<string>
+  /** The home of the agent that the command line means. */
+  homeOf(choice: AgentChoice): Promise<string>
+  /** What `net.connect` takes to reach that agent while it runs. */
+  homeSocket(home: string): string
+  /** One call of a method that takes the connection over. Throws `NODE_DAEMON_ABSENT`. */
+  openCall(
+    home: string,
+    call: { readonly method: string; readonly params: object; readonly signal: AbortSignal },
+  ): Promise<{ readonly result: unknown; readonly socket: Socket }>
   /** Without it, every few MiB that pass this process cause a full garbage collection. It follows that agent's settings. */
   tuneProcess(choice: AgentChoice): Promise<Disposable>
   /** The methods of an agent that `runService` has started. */

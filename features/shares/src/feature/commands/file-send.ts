@@ -90,7 +90,7 @@ export const fileSend = define({
       let mustMove = false
       using _watch = hasDaemon
         ? undefined
-        : watchForDaemon(await host.socketOf(choice), () => {
+        : watchForDaemon(host.homeSocket(await host.homeOf(choice)), () => {
             mustMove = true
           })
       const listing = clock.setTimer(noteMs, () => output.note(searching))

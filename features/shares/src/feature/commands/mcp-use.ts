@@ -1,17 +1,21 @@
 // myelin mcp use: the tool server of a peer, on the standard input and output.
 
-import { once } from 'node:events'
-import { connect } from 'node:net'
-import { MyelinError, redactAddresses, shellWord } from '@myelin/base'
+import { redactAddresses, shellWord } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 import { agentOptions, printableReason } from '@myelin/command'
 import { ShareError } from '../../errors.ts'
-import { lineBytesMax } from '../../limits.ts'
 import { broken, type Link, pipeLink } from '../../link.ts'
 import { RemoteServer } from '../../mcp/remote-server.ts'
 import type { Remote } from '../control-calls.ts'
 import type { ShareMethods } from '../methods.ts'
-import { asCaller, define, type ShareAgent, watchForDaemon } from './agent-calls.ts'
+import {
+  asCaller,
+  define,
+  isAgentGone,
+  type ShareAgent,
+  type SharesCommandHost,
+  watchForDaemon,
+} from './agent-calls.ts'
 import { remoteOf } from './sharing.ts'
 
 type Connected = ShareMethods['share-connect']['result']
@@ -29,7 +33,7 @@ export const mcpUse = define({
   run: async ({ host, operands, options, output, signal }) => {
     let remote = remoteOf(operands.share)
     const choice = asCaller(options)
-    const socket = await host.socketOf(choice)
+    const home = await host.homeOf(choice)
     using _tuned = await host.tuneProcess(choice)
     let own: Promise<ShareAgent> | undefined
     let watch: Disposable | undefined
@@ -49,7 +53,7 @@ export const mcpUse = define({
         throw error
       })
       if (agent.isDaemon) throw broken()
-      watch ??= watchForDaemon(socket, () => {
+      watch ??= watchForDaemon(host.homeSocket(home), () => {
         hasDaemon = true
         if (server.disconnectIfIdle('your agent has started, and carries the next calls'))
           closeOwn().catch(() => {})
@@ -57,7 +61,7 @@ export const mcpUse = define({
       return await agent.call('share-connect', remote, signal)
     }
     const open = async (signal: AbortSignal) => {
-      const byDaemon = await connectByDaemon(socket, remote, signal)
+      const byDaemon = await connectByDaemon(host, home, { params: remote, signal })
       hasDaemon ||= byDaemon !== undefined
       const { peer, link } = byDaemon ?? (await connectOwn(signal))
       remote = { ...remote, peer }
@@ -87,17 +91,15 @@ export const mcpUse = define({
  * nothing, because a peer's server would run a repeated call twice.
  */
 async function connectByDaemon(
-  path: string,
-  params: Remote,
-  signal: AbortSignal,
+  host: SharesCommandHost,
+  home: string,
+  call: { readonly params: Remote; readonly signal: AbortSignal },
 ): Promise<Connected | undefined> {
-  const socket = connect({ path, signal })
-  const link = pipeLink(socket, socket)
-  if (!(await once(socket, 'connect').catch(() => false))) return undefined
-  await link.write(`${JSON.stringify({ id: 1, method: 'share-connect', params })}\n`)
-  const line = await link.reader.line(lineBytesMax)
-  if (line === undefined) throw broken()
-  const { result, error } = JSON.parse(line.toString())
-  if (error !== undefined) throw new MyelinError(error.code, error.message)
-  return { ...result, link }
+  try {
+    const { result, socket } = await host.openCall(home, { ...call, method: 'share-connect' })
+    return { ...(result as Connected), link: pipeLink(socket, socket) }
+  } catch (error) {
+    if (Object(error).code === 'NODE_DAEMON_ABSENT') return undefined
+    throw isAgentGone(error) ? broken() : error
+  }
 }

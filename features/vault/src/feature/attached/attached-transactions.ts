@@ -17,13 +17,12 @@ import {
   type VaultTransaction,
 } from '../../transaction.ts'
 import { isThenable, Transactions } from '../../transactions.ts'
-import type { DoorChange } from '../door-protocol.ts'
-import type { VaultMethods } from '../protocol.ts'
+import type { DoorChange, VaultMethods } from '../protocol.ts'
 import type { DoorTransaction } from './door-vault.ts'
 import type { VaultClient } from './vault-client.ts'
 
 type Changing = (transaction: DoorTransaction<AsyncReads>) => unknown
-type ScopedMethod = `door/vault-${'get' | 'updates' | 'commit' | Change['kind']}`
+type ScopedMethod = `vault-${'get' | 'updates' | 'commit' | Change['kind']}`
 
 interface LockTerms extends WriteTerms {
   readonly lock?: HeldLock | undefined
@@ -73,12 +72,12 @@ export class AttachedTransactions {
   /** Reads the changes of which an entry consists. */
   async entry(key: string, turn = this.#callingTurn): Promise<readonly Change[]> {
     if (!canExist(key)) return []
-    return (await this.#ask(turn, 'door/vault-get', key)).value as readonly Change[]
+    return (await this.#ask(turn, 'vault-get', key)).value as readonly Change[]
   }
 
   async updates(key: string): Promise<readonly Uint8Array[]> {
     if (!canExist(key)) return []
-    return (await this.#ask(this.#callingTurn, 'door/vault-updates', key)).updates
+    return (await this.#ask(this.#callingTurn, 'vault-updates', key)).updates
   }
 
   single(change: (transaction: VaultTransaction) => void, lock?: HeldLock): Promise<number> {
@@ -155,7 +154,7 @@ export class AttachedTransactions {
     turn.waiting = []
     turn.opening = this.#client.send(async (methods) => {
       const params = { vault: this.#vault }
-      const begun = await methods.follow('door/vault-transaction', params, turn.ending.signal)
+      const begun = await methods.follow('vault-transaction', params, turn.ending.signal)
       const { value } = await begun[Symbol.asyncIterator]().next()
       turn.held = { methods, number: value.transaction }
     })
@@ -173,7 +172,7 @@ export class AttachedTransactions {
   }
 
   /** Another program may have the turn for long, and wait for an answer of this one. */
-  #ask<Name extends 'door/vault-get' | 'door/vault-updates'>(
+  #ask<Name extends 'vault-get' | 'vault-updates'>(
     turn: Turn | undefined,
     method: Name,
     key: string,
@@ -187,7 +186,7 @@ export class AttachedTransactions {
   async #write([change]: readonly Change[], { lock }: LockTerms = {}): Promise<number> {
     const { kind, key, value } = doorChange(change as Change)
     const field = { set: { value }, add: { amount: value }, append: { update: value }, delete: {} }
-    await this.#call(this.#callingTurn, `door/vault-${kind}`, { key, ...field[kind], lock })
+    await this.#call(this.#callingTurn, `vault-${kind}`, { key, ...field[kind], lock })
     return 0
   }
 
@@ -195,13 +194,13 @@ export class AttachedTransactions {
   async #commit(changes: readonly Change[], turn: Turn, lock?: HeldLock): Promise<number> {
     if (changes.length === 0) return 0
     const params = { changes: changes.map(doorChange), lock }
-    return (await this.#call(turn, 'door/vault-commit', params)).batch ?? 0
+    return (await this.#call(turn, 'vault-commit', params)).batch ?? 0
   }
 
   async #end(changes: readonly Change[], turn: Turn, lock?: HeldLock): Promise<number> {
     if (turn.opening === undefined) return await this.#commit(changes, turn, lock)
     const params = { changes: changes.map(doorChange), lock: changes.length > 0 ? lock : undefined }
-    const committed = this.#call(turn, 'door/vault-commit', params, 'transaction')
+    const committed = this.#call(turn, 'vault-commit', params, 'transaction')
     // The agent ends the turn a moment after the call, in which later writes would overtake it.
     const { batch = 0 } = await this.#client.before(committed.finally(() => turn.ending.abort()))
     return batch

@@ -74,7 +74,7 @@ export class AttachedVault implements DoorVault<AsyncReads> {
     return this.#transactions.read('vault.history', async () => {
       if (!canExist(key)) return []
       const params = { vault: this.id, key, isExact: true }
-      const events = await this.#client.collect('door/vault-history', params)
+      const events = await this.#client.collect('vault-history', params)
       return events.map((event) => decodeExact<VaultChange>(event))
     })
   }
@@ -82,7 +82,7 @@ export class AttachedVault implements DoorVault<AsyncReads> {
   conflicts(prefix = ''): Promise<readonly VaultConflict[]> {
     return this.#transactions.read('vault.conflicts', async () => {
       const params = { vault: this.id, prefix, isExact: true }
-      const events = await this.#client.collect('door/vault-conflicts', params)
+      const events = await this.#client.collect('vault-conflicts', params)
       return events.map((event) => decodeExact<VaultConflict>(event))
     })
   }
@@ -96,7 +96,7 @@ export class AttachedVault implements DoorVault<AsyncReads> {
 
   members(): Promise<ReadonlyMap<AgentId, readonly VaultRule[]>> {
     return this.#transactions.read('vault.members', async () => {
-      const { members } = await this.#client.call('door/vault-status', { vault: this.id })
+      const { members } = await this.#client.call('vault-status', { vault: this.id })
       return new Map(members.map(({ agent, rules }) => [agent, rules]))
     })
   }
@@ -176,17 +176,17 @@ export class AttachedVault implements DoorVault<AsyncReads> {
       after,
       signal,
       now: async () =>
-        (await client.call('door/vault-status', { vault, withCursor: true })).cursor ?? '',
+        (await client.call('vault-status', { vault, withCursor: true })).cursor ?? '',
       async *read(after, signal) {
         const params = { vault, prefix, after, isExact: true }
-        for await (const event of client.follow('door/vault-changes', params, signal))
+        for await (const event of client.follow('vault-changes', params, signal))
           yield decodeExact<WatchedVaultChange>(event)
       },
     })
   }
 
   async status(): Promise<VaultStatus> {
-    const status = await this.#client.call('door/vault-status', { vault: this.id })
+    const status = await this.#client.call('vault-status', { vault: this.id })
     const { isReadable, isAwaitingContent = false, lack, size } = status
     return { isReadable, isAwaitingContent, lack, size }
   }

@@ -34,8 +34,8 @@ export function attachedVaults(door: ProgramDoor<VaultMethods>): DoorVaults<Asyn
     return handle
   }
   const vaults: DoorVaults<AsyncReads> = {
-    open: async (vault) => handleOf(await client.call('door/vault-open', { vault })),
-    get: async (vault) => handleOf(await client.call('door/vault-status', { vault })),
+    open: async (vault) => handleOf(await client.call('vault-open', { vault })),
+    get: async (vault) => handleOf(await client.call('vault-status', { vault })),
     create: async (vault) => handleOf(await client.call('vault-create', { vault })),
     join: async (vault, options = {}) => {
       checkOptions('vault.join', options, joinRules)
@@ -66,7 +66,7 @@ export function attachedVaults(door: ProgramDoor<VaultMethods>): DoorVaults<Asyn
       (await client.call('vault-list', {})).unavailable.map((one) => ({ ...one, name: one.name })),
     ask: async (agent, { vault, key, purpose }) => {
       const params = { agent, vault, key, purpose, isExact: true }
-      const answer = await client.call('door/vault-ask', params)
+      const answer = await client.call('vault-ask', params)
       return answer.value === undefined ? undefined : decodeExact<ProvenEntry>(answer)
     },
     check: async (vault, options = {}) => {

@@ -20,7 +20,8 @@ export const vaultAdd = defineCommand({
       throw usageError(`${JSON.stringify(amount)} is no number`)
     requireExactNumber(amount)
     await using control = await host.openAgent<VaultMethods>(options)
-    const { value } = await control.call('vault-add', { vault, key, amount }, signal)
+    await control.call('vault-add', { vault, key, amount: Number(amount) }, signal)
+    const { value = '' } = await control.call('vault-export', { vault, key }, signal)
     const shown = showVaultValue(value)
     output.result({ key, ...shown }, () => [vaultValueLine(shown)])
     return 0

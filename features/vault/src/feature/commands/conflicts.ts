@@ -2,7 +2,7 @@
 
 import { agentOptions, defineCommand, printable } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
-import { changeCells, changeColumns, shownChange } from './change-rows.ts'
+import { changeCells, changeColumns, decodeChange, shownChange } from './change-rows.ts'
 
 export const vaultConflicts = defineCommand({
   name: 'vault conflicts',
@@ -18,8 +18,12 @@ export const vaultConflicts = defineCommand({
   examples: ['myelin vault conflicts project --prefix task/'],
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
-    const params = { ...operands, prefix: options.prefix }
-    const { conflicts } = await control.call('vault-conflicts', params, signal)
+    const params = { ...operands, prefix: options.prefix, isExact: true }
+    const found = await control.follow('vault-conflicts', params, signal)
+    const conflicts = await Array.fromAsync(found, (one) => ({
+      ...decodeChange(one),
+      reason: one.reason,
+    }))
     const rows = () =>
       conflicts.map((one) => [printable(one.key), one.reason, ...changeCells(output, one)])
     output.result({ conflicts: conflicts.map(shownChange) }, () =>

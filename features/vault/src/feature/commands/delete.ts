@@ -16,7 +16,8 @@ export const vaultDelete = defineCommand({
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
     const { vault, key } = operands
-    const { wasThere = true } = await control.call('vault-set', { vault, key }, signal)
+    const params = { vault, key, isExact: true }
+    const { wasThere = false } = await control.call('vault-delete', params, signal)
     output.result({ vault, key, wasThere }, () => [
       `${wasThere ? 'deleted' : `${printable(vault)} has no entry`} ${printable(key)}`,
     ])

@@ -14,7 +14,7 @@ const fields = ['key', 'payload', 'encoding', 'msgpack', 'updates', 'order']
 /** Undefined if the entry does not exist. */
 export function entryLine(
   key: string,
-  { value, updates, order }: VaultMethods['vault-get']['result'],
+  { value, updates, order }: VaultMethods['vault-export']['result'],
 ): object | undefined {
   if (value === undefined && updates === undefined) return undefined
   const shown = value !== undefined && showVaultValue(value)

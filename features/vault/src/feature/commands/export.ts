@@ -41,7 +41,7 @@ export const vaultExport = defineCommand({
         // Without a daemon nothing here waits, so Ctrl-C and a closed pipe would go unnoticed.
         await setImmediate(undefined, { signal })
         const read = keys.slice(from, from + stepEntries).map(async (key) => {
-          return entryLine(key, await control.call('vault-get', { vault, key }, signal))
+          return entryLine(key, await control.call('vault-export', { vault, key }, signal))
         })
         for (const line of await Promise.all(read)) if (line !== undefined) print(line)
       }

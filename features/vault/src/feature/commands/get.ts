@@ -41,7 +41,7 @@ export const vaultGet = defineCommand({
       updates,
       order: _,
       ...copy
-    } = await control.call('vault-get', { vault, key }, signal)
+    } = await control.call('vault-export', { vault, key }, signal)
     const lacking = lackLine(vault, copy)
     if (value === undefined && copy.isAwaitingContent) throw new CliError('CLI_INPUT', `${lacking}`)
     if (lacking !== undefined) output.note(lacking)

@@ -2,7 +2,7 @@
 
 import { agentOptions, defineCommand } from '@myelin/command'
 import type { VaultMethods } from '../protocol.ts'
-import { changeCells, changeColumns, shownChange } from './change-rows.ts'
+import { changeCells, changeColumns, decodeChange, shownChange } from './change-rows.ts'
 
 export const vaultHistory = defineCommand({
   name: 'vault history',
@@ -15,7 +15,8 @@ export const vaultHistory = defineCommand({
   examples: ['myelin vault history project task/1'],
   run: async ({ operands, options, host, output, signal }) => {
     await using control = await host.openAgent<VaultMethods>(options)
-    const { changes } = await control.call('vault-history', operands, signal)
+    const history = await control.follow('vault-history', { ...operands, isExact: true }, signal)
+    const changes = await Array.fromAsync(history, decodeChange)
     output.result({ changes: changes.map(shownChange) }, () =>
       output.table([changeColumns, ...changes.map((change) => changeCells(output, change))]),
     )

@@ -2,7 +2,7 @@
 
 import { printable } from '@myelin/command'
 import { lackMend, lackTexts } from '../../replica/lacks.ts'
-import type { ControlVault } from '../door-protocol.ts'
+import type { ControlVault } from '../protocol.ts'
 
 /** Undefined if it lacks nothing. */
 export function lackLine(name: string, { lack }: Pick<ControlVault, 'lack'>): string | undefined {

@@ -9,8 +9,8 @@ import {
   usageError,
   valueForms,
 } from '@myelin/command'
+import { encodeStored } from '../../batches/value-codec.ts'
 import { valueBytesMax } from '../../limits.ts'
-import { encodeControlValue } from '../control-value.ts'
 import type { VaultMethods } from '../protocol.ts'
 
 /** Indented JSON is much longer than what is stored of it. */
@@ -51,9 +51,11 @@ export const vaultSet = defineCommand({
       throw usageError('VALUE is missing; write "-" for the standard input')
     // Until `signal` is read, Ctrl-C ends the wait for the input.
     const written = value === undefined ? undefined : await textOrInput(value, inputBytesMax)
-    const encoded = written && { value: encodeControlValue(typedValue(written, form)) }
+    const encoded = written && encodeStored(typedValue(written, form))
     await using control = await host.openAgent<VaultMethods>(options)
-    await control.call('vault-set', { vault, key, ...encoded }, context.signal)
+    const params = { vault, key, isExact: true }
+    if (encoded === undefined) await control.call('vault-delete', params, context.signal)
+    else await control.call('vault-set', { ...params, value: encoded }, context.signal)
     output.result({ vault, key }, () => [`${encoded ? 'stored' : 'deleted'} ${printable(key)}`])
     return 0
   },

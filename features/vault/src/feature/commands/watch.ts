@@ -8,11 +8,11 @@ import {
   storedLine,
   usageError,
 } from '@myelin/command'
-import type { ControlWatchedChange, VaultMethods } from '../protocol.ts'
-import { showVaultValue, vaultValueLine } from './vault-value.ts'
+import { unreadable } from '../../errors.ts'
+import type { VaultMethods } from '../protocol.ts'
+import { decodeChange } from './change-rows.ts'
+import { showDecoded, vaultValueLine } from './vault-value.ts'
 
-/** How long one call to the agent waits for a change. */
-const turnMs = 30_000
 const countMax = 999_999_999_999
 
 export const vaultWatch = defineCommand({
@@ -39,20 +39,14 @@ export const vaultWatch = defineCommand({
     const { prefix = '', after, all } = options
     if (all && after !== undefined) throw usageError('use either --all or --after')
     await using control = await host.openDaemon<VaultMethods>(options)
-    const asked = { vault: operands.vault, timeoutMs: turnMs }
-    async function* changes(): AsyncGenerator<ControlWatchedChange> {
-      const below = prefix === '' ? asked : { ...asked, prefix }
-      let from: object = all ? { from: 'first' } : {}
-      if (after !== undefined) from = after === '' ? { from: 'reset' } : { after }
-      while (!signal.aborted) {
-        const page = await control.call('vault-changes', { ...below, ...from }, signal)
-        from = { next: page.next }
-        yield* page.changes
-      }
-    }
+    const { vault } = operands
+    if (!(await control.call('vault-status', { vault }, signal)).isReadable) throw unreadable()
+    const params = { vault, prefix, after, isFromFirst: all, isExact: true }
+    const changes = await control.follow('vault-changes', params, signal)
     let left = count ?? Number.POSITIVE_INFINITY
-    for await (const { value, ...change } of changes()) {
-      const shown = value === undefined ? undefined : showVaultValue(value)
+    for await (const event of changes) {
+      const { value, ...change } = decodeChange(event)
+      const shown = value === undefined ? undefined : showDecoded(value)
       const { key, kind, by, byName, atMs } = change
       const text = shown === undefined ? kind : vaultValueLine(shown)
       output.record({ ...change, ...shown }, () => {

@@ -3,13 +3,7 @@
 import { coreOf, type NodeAgent, runnerOf } from '@myelin/agent'
 import { doorTargetsMax } from '@myelin/door'
 import { type AgentId, readAgentId } from '@myelin/identity'
-import {
-  anyAgent,
-  isNamePending,
-  isOwnAgent,
-  parsePeer,
-  targetOf,
-} from '../control/control-targets.ts'
+import { anyAgent, isNamePending, isOwnAgent, parsePeer, targetOf } from './control-targets.ts'
 
 export class Targets {
   readonly #agent: NodeAgent

@@ -1,9 +1,24 @@
-// A connection of the control socket that carries the bytes of another protocol, as a stream of Node.js.
+// A connection of the door that carries the bytes of another protocol, as a stream of Node.js.
 
 import { Duplex } from 'node:stream'
+import type { Upgrade } from '@myelin/door'
 import type { ByteStream } from '@myelin/transport'
+import { hungUp } from '../control/local-control.ts'
 
-export class UpgradedSocket extends Duplex {
+export function upgradeTo(take: (socket: Duplex) => void): Upgrade {
+  return (stream) => {
+    const socket = new UpgradedSocket(stream)
+    take(socket)
+    return {
+      data: (chunk) => socket.received(chunk),
+      drain: () => socket.drained(),
+      end: () => void socket.push(null),
+      closed: () => void socket.destroy(hungUp()),
+    }
+  }
+}
+
+class UpgradedSocket extends Duplex {
   readonly #stream: ByteStream
   #written: (() => void) | undefined
 
