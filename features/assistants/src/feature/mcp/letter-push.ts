@@ -33,7 +33,11 @@ export function pushLetters(
       try {
         const joined = await assistant()
         const { letters, unread } = await joined.wait({ waitMs, listener, signal })
-        if (letters.length === 0) continue
+        if (letters.length === 0) {
+          // The wait of an assistant that has left returns at once, and the loop would block the process.
+          await sleep(clock, retryMs, signal)
+          continue
+        }
         const names = letters.map(({ from, otherOwner }) =>
           otherOwner === undefined ? from : `${from} (another owner)`,
         )
