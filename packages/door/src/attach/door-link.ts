@@ -64,7 +64,8 @@ export class DoorLink {
   #timer: Timer | undefined
   #loss: Error | undefined
 
-  constructor(stream: ByteStream) {
+  /** With `endsAtSilence`, it gives up an agent that has not answered for half a minute. */
+  constructor(stream: ByteStream, { endsAtSilence = true } = {}) {
     const frames = new FrameReader()
     const { promise, resolve } = Promise.withResolvers<void>()
     this.ended = promise
@@ -83,7 +84,7 @@ export class DoorLink {
       end: lose,
       closed: lose,
     })
-    this.#watch()
+    if (endsAtSilence) this.#watch()
   }
 
   get isOpen(): boolean {

@@ -20,6 +20,8 @@ export async function connectCommand(home: string): Promise<CommandConnection> {
       const isAbsent = cause instanceof TransportError && absences.includes(cause.code)
       throw isAbsent ? notRunning(home, cause) : cause
     }),
+    // A command does not connect again, so it outlasts a pause of its agent. A worker would lose its jobs.
+    { endsAtSilence: false },
   )
   try {
     // The first call does not wait for the answer. If the agent refuses the key, it ends the connection.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { connect } from 'node:net'
+import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -308,6 +309,16 @@ test('a call that its command gives up ends at the peer', async () => {
   const params = { to: 'bob', type: 'echo', payload: payload('') }
   await assert.rejects(around.control.call('request', params, stop), { name: 'AbortError' })
   await ended.promise
+})
+
+test('a command outlasts a pause of its agent', async (t) => {
+  const home = mkdtempSync(join(root, 'paused-'))
+  await using paused = createServer((socket) => socket.on('error', () => {}).resume())
+  await once(paused.listen(join(home, 'door.sock')), 'listening')
+  const { mock } = t.mock.method(systemClock, 'setTimer')
+  await using control = await connectControl(home)
+  for (let at = 0; at < Math.min(mock.callCount(), 10); at += 1) mock.calls[at]?.arguments[1]()
+  assert.equal(control.isOpen, true)
 })
 
 test('calls in progress hear that the daemon ends, and the socket is gone', async () => {
