@@ -5,7 +5,7 @@ import { join } from 'node:path'
 
 /** Files that belong to one process or one moment. */
 const passing =
-  /\.lock$|-wal$|-shm$|-journal$|-place$|\.(?:db|sqlite3?)-(?:created|damaged)$|\.tmp$|^myelin-\w+-token$/
+  /\.lock$|-wal$|-shm$|-journal$|-place$|\.(?:db|sqlite3?)-(?:created|damaged)$|\.tmp$|^myelin-\w+-token$|^door\.key$/
 /** What a backup or a restore is still writing; see new-folder.ts. */
 const unfinished = /\.partial-.*-\d+-\w+$/
 export const databaseName = /\.(?:db|sqlite3?)$/
