@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
-import { isError } from '@myelin/base'
+import { hasReason, isError } from '@myelin/base'
 
 export interface BridgeOptions {
   readonly input: Readable
@@ -26,6 +26,7 @@ interface Message {
 }
 
 const retryMs = 200
+const outdatedRetryMs = 5000
 /** How long requests wait for an agent that is not there, before the client is told. */
 const firstPatienceMs = 5_000
 const patienceMs = 30_000
@@ -82,8 +83,11 @@ class BridgedSession {
         const reason = isError(error) ? error.message : String(error)
         if (reason !== noted) note(reason)
         noted = reason
-        if (performance.now() > endMs) this.#refuse(reason)
-        await new Promise((resolve) => setTimeout(resolve, retryMs))
+        // An outdated agent stays until a person restarts it, and logs each attempt.
+        const isOutdated = hasReason(error, 'outdated')
+        if (isOutdated || performance.now() > endMs) this.#refuse(reason)
+        const pauseMs = isOutdated ? outdatedRetryMs : retryMs
+        await new Promise((resolve) => setTimeout(resolve, pauseMs))
       }
     }
   }

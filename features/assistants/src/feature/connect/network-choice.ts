@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describeError } from '@myelin/base'
+import { hasReason, describeError } from '@myelin/base'
 import { usageError } from '@myelin/command'
 import type { AgentConnection, AssistantsCommandHost } from '../client/command-host.ts'
 import { hostHome } from '../client/host-home.ts'
@@ -103,7 +103,9 @@ async function requireFree(host: AssistantsCommandHost, address: string): Promis
   } catch (error) {
     const own = await host
       .callAgent<NetworkMethods, 'status'>(hostHome(host), 'status', {})
-      .catch(() => undefined)
+      .catch((refusal: unknown) => {
+        if (hasReason(refusal, 'outdated')) throw refusal
+      })
     const isInUse = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
     if (isInUse && hasPortOf(own?.addresses ?? [], address)) return
     throw usageError(
