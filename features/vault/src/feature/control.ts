@@ -1,6 +1,5 @@
 // The implementation of the control methods for vaults.
 
-import { base64urlEncode } from '@myelin/base'
 import { timeoutSignal } from '@myelin/base/system'
 import {
   type FeatureCall,
@@ -67,7 +66,7 @@ const calls: MethodCalls<VaultMethods, Call & { readonly running: Vaults }> = {
     return {
       ...awaiting(vault),
       ...(value !== undefined && { value: encodeControlValue(value) }),
-      ...(updates.length > 0 && { updates: updates.map((update) => base64urlEncode(update)) }),
+      ...(updates.length > 0 && { updates }),
       ...(order.some((position, at) => position !== at) && { order }),
     }
   },

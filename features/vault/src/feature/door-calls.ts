@@ -10,7 +10,7 @@ import {
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { bytesWithFloats, fromForeign, sourceOf, toForeign } from '../batches/foreign-values.ts'
-import { UnreadableValue } from '../batches/value-codec.ts'
+import { encodeStored, UnreadableValue } from '../batches/value-codec.ts'
 import { isThere, readableValue } from '../entry-value.ts'
 import { unreadable } from '../errors.ts'
 import type { VaultWriteOptions } from '../options.ts'
@@ -57,8 +57,11 @@ export const doorCalls: MethodCalls<Pick<VaultMethods, `vault-${Reading | Writin
     await write(asked, call, (vault, options) => vault.delete(asked.key, options))
     return wasThere ? { wasThere } : {}
   },
-  'vault-add': (asked, call) =>
-    write(asked, call, (vault, options) => vault.add(asked.key, asked.amount, options)),
+  'vault-add': async (asked, call) => {
+    const vault = await call.running.get(asked.vault)
+    await write(asked, call, (_, options) => vault.add(asked.key, asked.amount, options))
+    return asked.hasSum ? { sum: encodeStored(vault.get(asked.key)) } : {}
+  },
   'vault-append': (asked, call) =>
     write(asked, call, (vault, options) => vault.append(asked.key, asked.update, options)),
   'vault-transaction': async (asked, call) =>

@@ -221,7 +221,8 @@ export const vaultMethods = {
   'vault-add': {
     describes: 'Adds to a number. What several agents add at the same time is all counted.',
     caller: 'whole',
-    params: { ...keyed, amount: optional(finite, 1), lock },
+    params: { ...keyed, amount: optional(finite, 1), lock, hasSum: internal(option) },
+    result: record({ sum: internal(optional(anyBytes)) }),
   },
   'vault-append': {
     describes: 'Adds an update of a document that a library such as Yjs merges.',
@@ -389,12 +390,12 @@ export const vaultMethods = {
   },
   'vault-export': {
     describes:
-      'Reads an entry as an export has it, in base64url: its value, or the `updates` of a document. `order` has their positions, the oldest first.',
+      'Reads an entry as an export has it: its value in base64url, or the `updates` of a document. `order` has their positions, the oldest first.',
     params: { ...named, key },
     result: objectOf<
       {
         readonly value?: string
-        readonly updates?: readonly string[]
+        readonly updates?: readonly Uint8Array[]
         readonly order?: readonly number[]
       } & RecordOf<typeof lacking>
     >(),

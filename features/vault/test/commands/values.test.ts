@@ -51,7 +51,7 @@ test('every kind of entry comes back from its line, also in a second import', as
       { a: [Uint8Array.of(1)] },
     ],
   ]
-  const document = { updates: ['-wA', 'AQ'], order: [1, 0] }
+  const document = { updates: [Uint8Array.of(0xfb, 0), Uint8Array.of(1)], order: [1, 0] }
   const changes = values.flatMap((value, at) => {
     const entry = { ...(value !== undefined && { value: encodeControlValue(value) }), ...document }
     return changesOfLine(JSON.stringify(entryLine(`${at}`, entry)))

@@ -1,8 +1,9 @@
 // myelin vault add: adds to a number.
 
 import { agentOptions, defineCommand, requireExactNumber, usageError } from '@myelin/command'
+import { decodeStored } from '../../batches/value-codec.ts'
 import type { VaultMethods } from '../protocol.ts'
-import { showVaultValue, vaultValueLine } from './vault-value.ts'
+import { showDecoded, vaultValueLine } from './vault-value.ts'
 
 export const vaultAdd = defineCommand({
   name: 'vault add',
@@ -20,9 +21,9 @@ export const vaultAdd = defineCommand({
       throw usageError(`${JSON.stringify(amount)} is no number`)
     requireExactNumber(amount)
     await using control = await host.openAgent<VaultMethods>(options)
-    await control.call('vault-add', { vault, key, amount: Number(amount) }, signal)
-    const { value = '' } = await control.call('vault-export', { vault, key }, signal)
-    const shown = showVaultValue(value)
+    const params = { vault, key, amount: Number(amount), hasSum: true }
+    const { sum } = await control.call('vault-add', params, signal)
+    const shown = showDecoded(sum && decodeStored(sum))
     output.result({ key, ...shown }, () => [vaultValueLine(shown)])
     return 0
   },
