@@ -10,8 +10,6 @@ import { type OutputInParts, textOrBytes } from './job-output.ts'
 export const lineBytesMax = 64 * kib
 /** The head of MessagePack takes five bytes of a result. */
 const resultBytesMax = valueBytesMax - 5
-/** JSON writes six bytes for one of these, and a call has room for so many. */
-const controlsMax = 1_000_000
 
 type Value = string | Uint8Array
 
@@ -52,10 +50,7 @@ export class OutputLines {
   result(): Value | OutputInParts {
     if (this.#bytes > resultBytesMax)
       return { outputBytes: this.#bytes, outputSha256: this.#hash.digest('hex') }
-    const whole = Buffer.concat(this.#kept)
-    let controls = 0
-    for (const byte of whole) if (byte < 0x20 && byte !== 10 && byte !== 9) controls += 1
-    return controls > controlsMax ? new Uint8Array(whole) : textOrBytes(whole)
+    return textOrBytes(Buffer.concat(this.#kept))
   }
 }
 
