@@ -10,6 +10,7 @@ import { after, test } from 'node:test'
 import { DoorClient, dialDoor } from '@myelin/fixtures/agents/door-client'
 import { commandProgram, commandWords } from '@myelin/fixtures/command/command-words'
 import { runMyelin, startMyelin } from '@myelin/fixtures/command/run-myelin'
+import { lockBeside } from '../../../packages/storage/src/index.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'myelin-'))
 const here = { cwd: folder }
@@ -66,6 +67,18 @@ test('programs that open one home at once share its agent, which stays for the l
   assert.equal(await listen(last, 2, 'question'), 'ok')
   last.end()
   for (const { exited } of doors) assert.deepEqual(await exited, [0, null])
+})
+
+test('down waits for an agent that has closed its door and still has its home', async () => {
+  await runMyelin(['init', '--name', 'ending', '--home', 'ending'], here)
+  const down = async () =>
+    JSON.parse((await runMyelin(['down', '--home', 'ending', '--json'], here)).stdout).wasRunning
+  const lock = lockBeside(join(folder, 'ending/door'), (cause) => cause as Error)
+  const stopping = down()
+  // Meanwhile it has had the time to look.
+  for (const _ of [1, 2]) await runMyelin(['status', '--home', 'ending'], here)
+  lock[Symbol.dispose]()
+  assert.deepEqual([await stopping, await down()], [true, false])
 })
 
 test('an agent in a numbered home ends with its program', async () => {

@@ -138,7 +138,7 @@ export { jsonType } from '@myelin/wire'
 export type { AttachedAgent, CommonAgent } from './attach-agent.ts'
 export { attachAgent } from './attach-agent.ts'
 export { createAgent, createAgentForOneCall, createAgentForTask } from './create-agent.ts'
-export { servePrivately } from './private-agent.ts'
+export { hasPrivateAgent, servePrivately } from './private-agent.ts'
 export { startDaemon } from './start-daemon.ts'
 export {
   type AgentWorkers,

@@ -120,6 +120,18 @@ async function joinOrStart(
   }
 }
 
+/** Whether such an agent has the home, also while it starts or ends. */
+export function hasPrivateAgent(home: string): boolean {
+  const busy = new Error()
+  try {
+    using _turn = lockBeside(join(home, 'door'), () => busy)
+    return false
+  } catch (error) {
+    if (error !== busy) throw error
+    return true
+  }
+}
+
 async function runningDoor(home: string): Promise<ByteStream | undefined> {
   if (!existsSync(home)) return undefined
   try {

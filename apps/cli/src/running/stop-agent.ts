@@ -1,5 +1,7 @@
 // Stops the agent of a home and waits for its end. It is asked through its socket, and gets no signal.
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { MyelinError } from '@myelin/base'
 import { ProgressDeadline } from '@myelin/base/progress'
@@ -25,12 +27,9 @@ export interface Stopped {
 
 /** Throws `CLI_RUNNING` if the agent is still there. */
 export async function stopAgent(home: string, signal: AbortSignal): Promise<Stopped> {
-  const { connectControl } = await import('@myelin/daemon/control')
-  await using control = await connectControl(home).catch((error: unknown) => {
-    if (error instanceof MyelinError && error.code === 'NODE_DAEMON_ABSENT') return undefined
-    throw error
-  })
-  if (control === undefined) return { home, wasRunning: false }
+  const reached = await reach(home, signal)
+  if (typeof reached === 'boolean') return { home, wasRunning: reached }
+  await using control = reached
   const search = `find its process with: ${holderSearch(home)}`
   const patience = AbortSignal.any([signal, AbortSignal.timeout(answerMs)])
   const { name, pid } = await control
@@ -52,7 +51,6 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
   const waitMs = drainMs + closingMs
   const deadline = new ProgressDeadline(waitMs, performance.now())
   using _watch = watchSending(control, deadline)
-  // The socket of an agent closes after all of its stores.
   while (isProved ? isProcessRunning(pid) : control.isOpen) {
     if (performance.now() > deadline.dueMs) {
       const mend = isProved ? `end it at once with: kill -KILL ${pid}` : search
@@ -63,6 +61,25 @@ export async function stopAgent(home: string, signal: AbortSignal): Promise<Stop
     signal.throwIfAborted()
   }
   return { home, wasRunning: true, name, pid }
+}
+
+/** The agent of `myelin door` has no socket while it starts or ends. Without an agent, this says whether one has just ended. */
+async function reach(home: string, signal: AbortSignal): Promise<Control | boolean> {
+  const { connectControl } = await import('@myelin/daemon/control')
+  const endMs = performance.now() + usualDrainMs + closingMs
+  for (let hasWaited = false; ; hasWaited = true) {
+    const control = await connectControl(home).catch((error: unknown) => {
+      if (!(error instanceof MyelinError) || error.code !== 'NODE_DAEMON_ABSENT') throw error
+    })
+    if (control !== undefined) return control
+    if (!existsSync(join(home, 'door.lock'))) return false
+    if (!(await import('@myelin/node')).hasPrivateAgent(home)) return hasWaited
+    if (performance.now() > endMs) {
+      const search = `find its process with: ${holderSearch(home)}`
+      throw new CliError('CLI_RUNNING', `the agent in ${home} is still ending; ${search}`)
+    }
+    await sleep(lookMs, undefined, { signal })
+  }
 }
 
 /** An agent that still sends its last messages gets more time. */

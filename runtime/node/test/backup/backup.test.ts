@@ -196,7 +196,7 @@ test('a backup leaves out the tokens of running servers', async () => {
   const home = join(root, 'served')
   const [target, folder] = [`${home}-backup`, `${home}-again`]
   await using _agent = await createAgent({ home })
-  const names = ['myelin-a2a-token', 'myelin-bridge-token', 'my-own-token']
+  const names = ['myelin-a2a-token', 'myelin-bridge-token', 'door.key', 'my-own-token']
   for (const name of names) writeFileSync(join(home, name), 'secret')
   await saveFolder({ folder: home, target })
   await restoreFolder({ from: target, folder })

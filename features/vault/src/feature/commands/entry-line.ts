@@ -18,7 +18,12 @@ export function entryLine(
 ): object | undefined {
   if (value === undefined && updates === undefined) return undefined
   const shown = value !== undefined && showVaultValue(value)
-  return { key, ...shown, ...(updates && { updates: updates.map((one) => base64urlEncode(one)) }), ...(order && { order }) }
+  return {
+    key,
+    ...shown,
+    ...(updates && { updates: updates.map((one) => base64urlEncode(one)) }),
+    ...(order && { order }),
+  }
 }
 
 /** Returns the changes that replace an entry with that of a line. Throws if a vault would refuse one. */
