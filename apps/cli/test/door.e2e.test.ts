@@ -70,13 +70,13 @@ test('programs that open one home at once share its agent, which stays for the l
 })
 
 test('down waits for an agent that has closed its door and still has its home', async () => {
-  await runMyelin(['init', '--name', 'ending', '--home', 'ending'], here)
-  const down = async () =>
-    JSON.parse((await runMyelin(['down', '--home', 'ending', '--json'], here)).stdout).wasRunning
-  const lock = lockBeside(join(folder, 'ending/door'), (cause) => cause as Error)
+  const own = { cwd: mkdtempSync(join(folder, 'ending-')) }
+  await runMyelin(['init', '--name', 'ending'], own)
+  const down = async () => JSON.parse((await runMyelin(['down', '--json'], own)).stdout).wasRunning
+  const lock = lockBeside(join(own.cwd, '.myelin/door'), (cause) => cause as Error)
   const stopping = down()
   // Meanwhile it has had the time to look.
-  for (const _ of [1, 2]) await runMyelin(['status', '--home', 'ending'], here)
+  for (const _ of [1, 2, 3]) await runMyelin(['status'], own)
   lock[Symbol.dispose]()
   assert.deepEqual([await stopping, await down()], [true, false])
 })
