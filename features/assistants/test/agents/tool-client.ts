@@ -1,11 +1,9 @@
 // A client of the MCP server of one assistant, in memory.
 
-import { createInterface } from 'node:readline'
-import { duplexPair } from 'node:stream'
 import type { TestContext } from 'node:test'
 import type { Assistant } from '@myelin/assistants'
 import { type NetworkView, serveAssistantLines } from '@myelin/assistants/mcp'
-import { silentLogger } from '@myelin/base'
+import { silentLogger, utf8Encode } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'
 
 interface Result {
@@ -15,8 +13,7 @@ interface Result {
 
 export async function openClient(t: TestContext, assistant: Assistant) {
   const waiting = new Map<number, (result: Result) => void>()
-  const [client, served] = duplexPair()
-  serveAssistantLines(served, {
+  const server = serveAssistantLines({
     version: '1',
     hasChannel: false,
     assistant,
@@ -24,16 +21,16 @@ export async function openClient(t: TestContext, assistant: Assistant) {
     clock: systemClock,
     logger: silentLogger,
     signal: t.signal,
+    write: (line) => {
+      const { id, result } = JSON.parse(line)
+      waiting.get(id)?.(result)
+      waiting.delete(id)
+    },
   })
-  createInterface({ input: client }).on('line', (line) => {
-    const { id, result } = JSON.parse(line)
-    waiting.get(id)?.(result)
-    waiting.delete(id)
-  })
-  t.after(() => void served.destroy())
+  t.after(() => server.close())
   let id = 0
   const say = (message: object) =>
-    client.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`)
+    server.take(utf8Encode(JSON.stringify({ jsonrpc: '2.0', ...message })))
   const ask = (method: string, params: object) =>
     new Promise<Result>((resolve) => {
       id += 1

@@ -2,8 +2,6 @@
 // not. A model calls each tool with extreme arguments.
 
 import assert from 'node:assert/strict'
-import { createInterface } from 'node:readline'
-import { duplexPair } from 'node:stream'
 import type { Assistant } from '@myelin/assistants'
 import { assistantTools, serveAssistantLines } from '@myelin/assistants/mcp'
 import { silentLogger, utf8Encode } from '@myelin/base'
@@ -184,8 +182,7 @@ export function argumentsOf(
 async function connect({ life }: Scene, assistant: Assistant): Promise<Ask> {
   const waiting = new Map<unknown, (text: string) => void>()
   const gone = life.adopt(new AbortController(), (controller) => controller.abort())
-  const [client, served] = duplexPair()
-  serveAssistantLines(served, {
+  const lines = serveAssistantLines({
     version: '0',
     hasChannel: false,
     assistant,
@@ -193,21 +190,21 @@ async function connect({ life }: Scene, assistant: Assistant): Promise<Ask> {
     logger: silentLogger,
     signal: gone.signal,
     network: { peers: async () => ({}), topology: async () => ({}), events: async () => ({}) },
+    write: (line) => {
+      const { id, result } = JSON.parse(line)
+      waiting.get(id)?.(result?.content?.[0]?.text ?? '')
+      waiting.delete(id)
+    },
   })
-  createInterface({ input: client }).on('line', (line) => {
-    const { id, result } = JSON.parse(line)
-    waiting.get(id)?.(result?.content?.[0]?.text ?? '')
-    waiting.delete(id)
-  })
-  life.defer(() => void served.destroy())
+  life.defer(() => lines.close())
   let last = 0
   const ask: Ask = (method, params) =>
     new Promise((resolve) => {
       waiting.set(++last, resolve)
-      client.write(`${jsonText({ jsonrpc: '2.0', id: last, method, params })}\n`)
+      lines.take(utf8Encode(jsonText({ jsonrpc: '2.0', id: last, method, params })))
     })
   const clientInfo = { name: 'liar', version: '1' }
   await ask('initialize', { protocolVersion: '2025-11-25', capabilities: {}, clientInfo })
-  client.write(`${jsonText({ jsonrpc: '2.0', method: 'notifications/initialized' })}\n`)
+  lines.take(utf8Encode(jsonText({ jsonrpc: '2.0', method: 'notifications/initialized' })))
   return ask
 }

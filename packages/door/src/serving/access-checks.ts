@@ -1,5 +1,5 @@
 // Checks the peers, types and topics that a program at the door names against its rights. Only
-// narrowed-agent.ts and core-calls.ts use it. A refusal is a `NODE_DOOR_FORBIDDEN`.
+// narrowed-agent.ts and the daemon's program-calls.ts use it. A refusal is a `NODE_DOOR_FORBIDDEN`.
 
 import type { AgentId } from '@myelin/identity'
 import { featureTypeProblem, isFeatureType } from '@myelin/wire'

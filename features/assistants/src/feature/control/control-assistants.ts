@@ -50,12 +50,12 @@ const calls: MethodCalls<Methods, Call> = {
   'assistant-mcp': async ({ version, hasChannel = false, ...newcomer }, call) => {
     const { slot, connection: signal, upgrade } = call
     if (upgrade === undefined) throw notRunningFault('MCP needs a running agent')
-    const { serveAssistantLines } = await import('../mcp/assistant-lines.ts')
+    const { serveAssistantSocket } = await import('../mcp/assistant-socket.ts')
     const assistant = await (await slot.open()).join(newcomer)
     noteSession(slot, assistant, newcomer, signal)
     const parts = { version, hasChannel, assistant, signal, logger: silentLogger }
     upgrade((socket) =>
-      serveAssistantLines(socket, { ...parts, clock: call.host.clock, network: networkView(call) }),
+      serveAssistantSocket(socket, { ...parts, clock: call.host.clock, network: networkView(call) }),
     )
     return { id: assistant.id, address: assistant.address }
   },

@@ -1,8 +1,6 @@
 // MCP for one assistant over lines of text: one JSON-RPC message per line, as over standard input and
 // output. Lines that are no message are answered with an error, and the connection goes on.
 
-import { addAbortListener } from 'node:events'
-import type { Duplex } from 'node:stream'
 import {
   deserializeMessage,
   type JSONRPCMessage,
@@ -16,9 +14,7 @@ import {
   isError,
   isJsonTooDeep,
   jsonDepthMax,
-  LineReader,
   type Logger,
-  packetPayloadBytesMax,
   utf8Decode,
 } from '@myelin/base'
 import type { Assistant } from '../../assistant.ts'
@@ -39,19 +35,19 @@ export interface AssistantLinesParts {
   readonly logger: Logger
   /** Aborts when the connection ends. */
   readonly signal: AbortSignal
+  write(line: string): void
 }
 
-/** Longest line of a client, in bytes. */
-const lineBytesMax = packetPayloadBytesMax
+export interface AssistantLines {
+  take(line: Uint8Array): void
+  close(): Promise<void>
+}
+
 const parseError = -32700
 const invalidRequest = -32600
 
-export function serveAssistantLines(socket: Duplex, parts: AssistantLinesParts): void {
-  const { version, hasChannel, assistant: joined, network, clock, logger, signal } = parts
-  // A client that does not read its answers can ask again only after it has read them.
-  const write = (line: string): void => {
-    if (socket.writable && !socket.write(`${line}\n`)) socket.pause()
-  }
+export function serveAssistantLines(parts: AssistantLinesParts): AssistantLines {
+  const { version, hasChannel, assistant: joined, network, clock, logger, signal, write } = parts
   const cancellations = new Cancellations()
   const transport = new LineTransport(write, cancellations)
   const handed = new HandedLetters(clock)
@@ -66,20 +62,14 @@ export function serveAssistantLines(socket: Duplex, parts: AssistantLinesParts):
     },
     { transport, onerror },
   )
-  const lines = new LineReader(lineBytesMax)
-  const close = async (): Promise<void> => {
-    handed[Symbol.dispose]()
-    await handle.close()
-    await joined[Symbol.asyncDispose]()
+  return {
+    take: (line) => transport.take(line),
+    close: async () => {
+      handed[Symbol.dispose]()
+      await handle.close()
+      await joined[Symbol.asyncDispose]()
+    },
   }
-  socket
-    .on('data', (chunk: Uint8Array) => {
-      if (!lines.push(chunk, (line) => transport.take(line))) socket.destroy()
-    })
-    .on('drain', () => socket.resume())
-    .on('end', () => socket.end())
-    .on('error', onerror)
-  addAbortListener(signal, () => void close().catch(onerror))
 }
 
 class LineTransport implements Transport {
