@@ -12,3 +12,14 @@ test('a piece of a long text waits for its reader', async () => {
   stdout.resume()
   assert.equal(await written, 'written')
 })
+
+test('an error behind lines of JSON is one more line', async () => {
+  const stdout = new PassThrough()
+  const output = new Output({ stdout, stderr: new PassThrough(), isJson: true })
+  output.record({ key: 'a' }, () => '')
+  output.result({ error: { code: 'STOPPED' } }, () => [])
+  assert.equal(
+    (await stdout.end().toArray()).join(''),
+    '{"key":"a"}\n{"error":{"code":"STOPPED"}}\n',
+  )
+})

@@ -33,6 +33,7 @@ export class Output {
   readonly #stdout: OutputStream
   readonly #stderr: OutputStream
   #progressLength = 0
+  #hasRecords = false
 
   constructor({ stdout, stderr, isJson, environment = {} }: OutputOptions) {
     this.#environment = environment
@@ -74,7 +75,8 @@ export class Output {
   result(document: unknown, lines: () => Iterable<string>): void {
     this.#clearProgress()
     if (this.isJson) {
-      this.#stdout.write(`${JSON.stringify(document, jsonValue, 2)}\n`)
+      // Whoever reads lines of JSON has to be able to read the error behind them.
+      this.#stdout.write(`${JSON.stringify(document, jsonValue, this.#hasRecords ? 0 : 2)}\n`)
       return
     }
     const text = [...lines()].join('\n')
@@ -84,6 +86,7 @@ export class Output {
   /** Prints one of several results: one JSON value per line with `--json`. */
   record(value: unknown, line: () => string): void {
     this.#clearProgress()
+    this.#hasRecords = true
     this.#stdout.write(`${this.isJson ? JSON.stringify(value, jsonValue) : line()}\n`)
   }
 

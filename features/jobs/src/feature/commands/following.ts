@@ -1,7 +1,13 @@
 // Follows a job to its end for `job watch` and `job submit`, also while its agent restarts.
 
 import { base64urlEncode } from '@myelin/base'
-import { type OptionSpecs, type Output, printableReason, tellingStop } from '@myelin/command'
+import {
+  type OptionSpecs,
+  type Output,
+  printableReason,
+  StopRequest,
+  tellingStop,
+} from '@myelin/command'
 import { isEnd } from '../../backend.ts'
 import { describeWait } from '../../describe-wait.ts'
 import { jobError } from '../../errors.ts'
@@ -64,6 +70,10 @@ export async function followJob(following: Following): Promise<number> {
       ? jobError('JOB_TIMEOUT', `the job ${id} has not ended in ${timeoutMs} ms, and goes on`)
       : cause
     const { code = '', message } = error as { code?: string; message: string }
+    if (output.isJson && error instanceof StopRequest) {
+      output.record({ kind: 'error', id, error: { code: 'STOPPED', message } }, () => '')
+      return 1
+    }
     if (exitCodes[code] === undefined) throw error
     if (output.isJson) output.record({ kind: 'error', id, error: { code, message } }, () => '')
     output.note(`error: ${code}: ${message}`)
