@@ -99,8 +99,10 @@ async function inbox(
     waitMs = 0,
     forMs = 0,
   }: MailMethods['inbox']['params'],
-  { agent, clock, signal }: MailCallParts,
+  { agent, clock, signal: call }: MailCallParts,
 ): Promise<MailMethods['inbox']['result']> {
+  // A wait would otherwise end at a mailbox that is closed.
+  const signal = AbortSignal.any([call, agent.closeSignal])
   const loans = loansOf(agent)
   const look = () => {
     const found: ControlMail[] = []

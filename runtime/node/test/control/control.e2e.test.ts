@@ -345,6 +345,15 @@ test('calls in progress hear that the daemon ends, and the socket is gone', asyn
   await assert.rejects(connectControl(home), { code: 'NODE_DAEMON_ABSENT', message: /myelin up/ })
 })
 
+test('a call that waits for mail hears that the agent is shutting down', async () => {
+  await using around = await scene()
+  const waiting = around.control.call('inbox', { waitMs: 30_000 })
+  const failed = assert.rejects(waiting, { code: 'FABRIC_CLOSED' })
+  await around.control.call('status', {})
+  await around.alice.close()
+  await failed
+})
+
 test('one daemon serves a home', async () => {
   await using around = await scene()
   const second = serveHome(around.alice, { home: around.home })
