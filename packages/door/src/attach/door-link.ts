@@ -284,5 +284,7 @@ function encodeWithin(parts: FrameParts): Uint8Array {
       )
   const bytes = encodeFrame(parts)
   if (bytes.length <= doorFrameBytesMax) return bytes
-  throw misuse(`a payload of ${parts.payload?.length} bytes is too large; split it`)
+  throw misuse(
+    `a payload of ${parts.payload?.length} bytes is too large, as a call can have 16 MiB; split it`,
+  )
 }
