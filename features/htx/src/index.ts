@@ -3,7 +3,7 @@
  */
 export { deviationOf, type SiteProfile } from './protocol/calibration.ts'
 export { Fallback } from './protocol/fallback.ts'
-export { type HtxEnd, type HtxFault } from './protocol/faults.ts'
+export type { HtxEnd, HtxFault } from './protocol/faults.ts'
 export { FrameBuffer } from './protocol/frame-buffer.ts'
 export { frameLayouts } from './protocol/frame-layouts.ts'
 export { IdlePadding } from './protocol/idle-padding.ts'

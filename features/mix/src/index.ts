@@ -3,7 +3,7 @@
  */
 export { type MixList, mixLayers, openMixList, signMixList } from './directory.ts'
 export { curveMixFormat, hybridMixFormat, type MixFormat } from './format.ts'
-export { type MixHop } from './header.ts'
+export type { MixHop } from './header.ts'
 export type { OpenedPacket } from './layer-opener.ts'
 export { MixNode } from './mix-node.ts'
 export {

@@ -3,7 +3,7 @@
  */
 
 export { addressGroup, spreadOut } from './address-group.ts'
-export { type Command, type CommandKind } from './command.ts'
+export type { Command, CommandKind } from './command.ts'
 export { exponential, exponentialFrom } from './exponential.ts'
 export { answerHop, callHop, deriveHopKeys, type HopKeys, hopRequestBytes } from './hop-keys.ts'
 export { HopLayers, padCell } from './layer.ts'

@@ -35,7 +35,7 @@ export {
   readKey,
 } from './dag/holdings.ts'
 export type { DagEvidence, DagMessage, DagRecord, Decided, Vertex } from './dag/messages.ts'
-export { type DagOptions } from './dag/options.ts'
+export type { DagOptions } from './dag/options.ts'
 export type { DagReady } from './dag/output.ts'
 export { type ClaimOptions, DagReplica } from './dag/replica.ts'
 export { isDecidedBy, isVertexBy } from './dag/signer.ts'
@@ -62,7 +62,7 @@ export type {
   ViewChange,
   Vote,
 } from './pbft/messages.ts'
-export { type PbftOptions } from './pbft/options.ts'
+export type { PbftOptions } from './pbft/options.ts'
 export type { Execution, PbftReady } from './pbft/output.ts'
 export { PbftNode } from './pbft/pbft-node.ts'
 export { faultyMax, quorumOf } from './pbft/quorum.ts'
@@ -102,7 +102,7 @@ export type {
   SnapshotMark,
 } from './raft/messages.ts'
 export { isAtLeast } from './raft/messages.ts'
-export { type RaftOptions } from './raft/options.ts'
+export type { RaftOptions } from './raft/options.ts'
 export type { Ready } from './raft/outbox.ts'
 export type { Progress } from './raft/progress.ts'
 export { committedIndex, voteOutcome } from './raft/quorum.ts'

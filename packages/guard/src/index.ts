@@ -2,9 +2,9 @@
  * Permissions for message types by role, rate limits, and a log of every refusal.
  */
 
-export { type Rates } from './allowance.ts'
+export type { Rates } from './allowance.ts'
 export { containedFault, containedFaultKind } from './contained-fault.ts'
-export { type Alarm, type AnomalyKind } from './detectors/alarm.ts'
+export type { Alarm, AnomalyKind } from './detectors/alarm.ts'
 export { AnomalyWatch } from './detectors/anomaly-watch.ts'
 export { GuardError } from './errors.ts'
 export { explainPolicy } from './explanation.ts'

@@ -18,7 +18,7 @@ export { type Decoded, type FuzzBounds, type FuzzTarget, judge } from './fuzz/ta
 export { keyProviderCompliance } from './key-provider-compliance.ts'
 export { sharedPath, skipWithout } from './shared-data.ts'
 export { Host } from './simulation/host.ts'
-export { type LinkQuality } from './simulation/link-quality.ts'
+export type { LinkQuality } from './simulation/link-quality.ts'
 export { SeededRandom } from './simulation/seeded-random.ts'
 export { Simulation, type SimulationOptions } from './simulation/simulation.ts'
 export { Trace } from './simulation/trace.ts'

@@ -14,7 +14,7 @@ export {
   timestamp,
 } from './audit-record.ts'
 export { type Checkpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts'
-export { type Opening } from './commitment.ts'
+export type { Opening } from './commitment.ts'
 export { checkLog, type LogCheck, type LogDamage } from './log-check.ts'
 export { decodeLogProof, encodeLogProof, type LogProof, verifyLogProof } from './log-proof.ts'
 export { MemoryAuditStore } from './memory-store.ts'

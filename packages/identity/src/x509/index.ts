@@ -50,7 +50,7 @@ export {
 } from './certificate/certificate.ts'
 export { attributeOf, type DistinguishedName, nameText } from './certificate/distinguished-name.ts'
 export type { DistributionPoint } from './certificate/distribution-point.ts'
-export { type Extension, type Extensions } from './certificate/extension.ts'
+export type { Extension, Extensions } from './certificate/extension.ts'
 export { type GeneralName, readGeneralName } from './certificate/general-name.ts'
 export { keyIdOf, subjectKeyOf } from './certificate/key-id.ts'
 export { networkOf, networkUri, parseSpiffeUri, spiffeUri } from './certificate/network-name.ts'

@@ -4,7 +4,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { hasReason, describeError } from '@myelin/base'
+import { describeError, hasReason } from '@myelin/base'
 import { usageError } from '@myelin/command'
 import type { AgentConnection, AssistantsCommandHost } from '../client/command-host.ts'
 import { hostHome } from '../client/host-home.ts'

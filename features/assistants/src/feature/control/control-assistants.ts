@@ -55,7 +55,11 @@ const calls: MethodCalls<Methods, Call> = {
     noteSession(slot, assistant, newcomer, signal)
     const parts = { version, hasChannel, assistant, signal, logger: silentLogger }
     upgrade((socket) =>
-      serveAssistantSocket(socket, { ...parts, clock: call.host.clock, network: networkView(call) }),
+      serveAssistantSocket(socket, {
+        ...parts,
+        clock: call.host.clock,
+        network: networkView(call),
+      }),
     )
     return { id: assistant.id, address: assistant.address }
   },
