@@ -122,7 +122,7 @@ function isOwn({ uid }: Stats): boolean {
 
 /** V8 has no checksum, so a file gets its name only when all of it is on the disk. */
 function replaceFile(path: string, bytes: Uint8Array): void {
-  const temporary = `${path}.${Math.random().toString(36).slice(2)}`
+  const temporary = `${path}.${process.pid}-${process.hrtime.bigint()}`
   try {
     fs.writeFileSync(temporary, bytes, { flag: 'wx', mode: 0o600, flush: true })
     fs.renameSync(temporary, path)
