@@ -138,9 +138,8 @@ export class BatchChoice {
   }
 
   #liveMails(lane: Lane): readonly Mail[] {
-    const bounds = { messagesMax: limits.mailBatchMessagesMax, bytesMax: limits.mailBatchBytesMax }
     while (lane.cursor < lane.next) {
-      const mails = this.#parts.store.outgoing(lane, lane.cursor, bounds)
+      const mails = this.#parts.store.outgoing(lane, lane.cursor, limits.mailPage)
       if (mails.length === 0) break
       const live = this.#withoutExpired(lane, mails)
       if (live.length > 0) return live

@@ -7,6 +7,8 @@ export { mailNeverMs } from '@myelin/identity'
 /** Mails that travel together, and their bytes. A single mail may be larger. */
 export const mailBatchMessagesMax = 1024
 export const mailBatchBytesMax = 512 * kib
+/** As much is read from the store at once. */
+export const mailPage = { messagesMax: mailBatchMessagesMax, bytesMax: mailBatchBytesMax } as const
 /**
  * The same for mail that travels through intermediaries, which hand it over as one message:
  * machines with little memory accept no more (docs/reference/memory-limits.md).

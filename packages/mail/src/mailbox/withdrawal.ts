@@ -37,11 +37,10 @@ export class Withdrawal {
    */
   giveUpAll(recipient: Recipient, error: Error): number {
     const { store } = this.#parts
-    const page = { messagesMax: limits.mailBatchMessagesMax, bytesMax: limits.mailBatchBytesMax }
     let buried = 0
     for (const lane of recipient.lanes) {
       for (let from = store.outboxFloor(lane); from < lane.next; ) {
-        const mails = store.outgoing(lane, from, page)
+        const mails = store.outgoing(lane, from, limits.mailPage)
         if (mails.length === 0) break
         for (const mail of mails) {
           const path = lane.wishes.get(mail.sequence)
