@@ -10,8 +10,8 @@ export interface LibraryPackage {
 
 /** A package depends only on its own folder and on those before it. */
 const folderOrder = ['packages', 'integrations', 'features', 'runtime', 'apps', 'lab']
-/** Optional parts that declare no feature: the agent starts the mesh before all features, and the others plug into none. */
-const featureLibraries = ['mesh', 'privacy', 'tables']
+/** Optional parts that declare no feature: they plug into no agent. */
+const featureLibraries = ['privacy', 'tables']
 
 export function* placementFaults(packages: readonly LibraryPackage[]): Generator<string> {
   const folders = new Map(packages.map(({ name, folder }) => [name, folder]))

@@ -5,6 +5,7 @@
 import type { Clock, Timer } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import { tunnelTransportName } from '@myelin/fabric'
+import type { AgentTopology } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import {
   drawGraph,
@@ -13,11 +14,8 @@ import {
   type Member,
   type MembershipEvent,
   type Position,
-  type PrefixRoute,
-  type Route,
   routesOf,
   type Site,
-  type TopologyShape,
 } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
 import { tunnelTarget } from '@myelin/transport'
@@ -29,23 +27,6 @@ export interface MemberList {
   members(): readonly Member[]
   member(agent: AgentId): Member | undefined
   watch(listener: (event: MembershipEvent) => void): Disposable
-}
-
-export interface AgentTopology extends Disposable {
-  readonly shape: TopologyShape
-  /** All available members, including this agent, each with its neighbours. */
-  members(): readonly (Site & { readonly joined: readonly AgentId[] })[]
-  /** Returns the neighbour through which an agent is reached at the moment, other than `from`. */
-  route(to: AgentId, from?: AgentId): Route | undefined
-  /** Returns the routes to all members that can be reached, the shortest first. */
-  routes(): ReadonlyMap<AgentId, Route>
-  /** Returns the same by hierarchical names. */
-  table(): readonly PrefixRoute[]
-  /**
-   * Returns the neighbour to which the table sends a tunnel to an agent. If that is `from` or one of `avoided`, it
-   * returns the best of the others.
-   */
-  next(to: AgentId, from?: AgentId, avoided?: ReadonlySet<AgentId>): AgentId | undefined
 }
 
 export interface AgentTopologyParts {

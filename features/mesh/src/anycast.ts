@@ -3,7 +3,6 @@
 
 import { type Clock, checkedVerdict, type Random, withDeadline } from '@myelin/base'
 import { is, type OptionRules, optionCheck } from '@myelin/base/options'
-import type { AnycastOptions } from '@myelin/door'
 import {
   type Fabric,
   FabricError,
@@ -14,13 +13,12 @@ import {
   requireType,
   resourceOfTopic,
 } from '@myelin/fabric'
+import type { AnycastOptions } from '@myelin/feature'
+import { type LocalPool, localPool } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { mailPriorities } from '@myelin/mail'
 import { type Balance, balances, type Member, Turns, tagOf, topicId } from '@myelin/overlay'
-import { type LocalPool, localPool } from './local-pool.ts'
 import type { TopicMembers } from './topic-members.ts'
-
-export type { AnycastOptions }
 
 /** The options of a call, and the programs beside its caller. */
 type CallOptions = AnycastOptions & { readonly [localPool]?: LocalPool }

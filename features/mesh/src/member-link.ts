@@ -4,12 +4,12 @@
 import { type Clock, choreClock, type Logger, MyelinError, RecentMap } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import type { Received } from '@myelin/fabric'
+import type { FeatureHome } from '@myelin/feature'
+import { registerBytes } from '@myelin/feature'
 import { allows } from '@myelin/guard'
-import type { Home } from '@myelin/home'
 import type { AgentId, TrustChange } from '@myelin/identity'
 import type { BoundedMembership, Membership, MembershipParts } from '@myelin/overlay'
 import { darkTransportName } from '@myelin/transport/hidden-address'
-import { registerBytes } from './byte-types.ts'
 import { LossySender } from './lossy-sender.ts'
 import { MemberRecall } from './member-recall.ts'
 import type { MeshHost } from './mesh-host.ts'
@@ -22,7 +22,7 @@ type Message = Received<Uint8Array>
 export interface MemberLinkParts {
   readonly agent: MeshHost
   readonly configuration: CoreConfiguration
-  readonly home: Home
+  readonly home: FeatureHome
   readonly clock: Clock
   readonly logger: Logger
   membership(): AnyMembership

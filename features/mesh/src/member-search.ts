@@ -2,18 +2,9 @@
 
 import { checkOptions, is } from '@myelin/base/options'
 import { FabricError, requireTopic } from '@myelin/fabric'
+import type { MeshFindOptions } from '@myelin/feature'
 import { agentNameText, parseAgentId } from '@myelin/identity'
 import { agentKey, type Key, type Member, nameKey, tagOf, topicId, topicKey } from '@myelin/overlay'
-
-/** Give exactly one of `agent`, `name` and `topic`. */
-export interface MeshFindOptions {
-  /** The id of a member. */
-  readonly agent?: string | undefined
-  readonly name?: string | undefined
-  /** A topic to which the members subscribe, or which they serve. */
-  readonly topic?: string | undefined
-  readonly signal?: AbortSignal | undefined
-}
 
 export interface MemberSearch {
   readonly key: Key

@@ -2,7 +2,7 @@
 // messages are signed by their author and forwarded by members. Each recipient judges them as if the
 // author had sent them in a session, and each member sends them only to those that may receive them.
 
-import { type Clock, choreClock, type Random, type Rate, RecentMap } from '@myelin/base'
+import { type Clock, choreClock, type Random, RecentMap } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
 import type { TopicMemory } from '@myelin/fabric'
 import {
@@ -17,11 +17,11 @@ import {
   resourceOfTopic,
   type ServedTopic,
   type Subject,
-  type SubscribeOptions,
   withGap,
 } from '@myelin/fabric'
+import type { FeatureHome, MeshSubscribeOptions } from '@myelin/feature'
+import { registerBytes } from '@myelin/feature'
 import { allows } from '@myelin/guard'
-import type { Home } from '@myelin/home'
 import { type AgentId, AgentKeys, signEnvelope, verifyEnvelopeApart } from '@myelin/identity'
 import {
   type Content,
@@ -37,10 +37,8 @@ import {
   type TopicTag,
   tagOf,
   topicId,
-  type Verdict,
 } from '@myelin/overlay'
 import { AuthorGates } from './author-gates.ts'
-import { registerBytes } from './byte-types.ts'
 import { GossipGaps } from './gossip-gaps.ts'
 import {
   decodeNumbers,
@@ -58,7 +56,7 @@ import type { TopicMembers } from './topic-members.ts'
 
 export interface MeshGossipParts {
   readonly agent: MeshHost
-  readonly home: Home
+  readonly home: FeatureHome
   readonly topicMemory: TopicMemory
   readonly clock: Clock
   readonly random: Random
@@ -70,15 +68,6 @@ export interface MeshGossipParts {
   canCall(agent: AgentId): boolean
   /** True for a member that does not answer and would refuse this message too. */
   isSilent(agent: AgentId): boolean
-}
-
-export interface MeshSubscribeOptions extends SubscribeOptions {
-  /** Validates each message before it is handled or forwarded. */
-  readonly validate?: (publication: Publication) => Verdict | Promise<Verdict>
-  /** Everything on the topic that this agent accepts. */
-  readonly rate?: Rate
-  /** The message type that this agent serves under the topic. `false` keeps the topic out of the list of services. */
-  readonly serves?: string | false
 }
 
 const typeName = 'mesh-gossip'

@@ -1,11 +1,11 @@
 // Gets what supports a member that this agent has not met: its peer record, which contains its mesh
 // pass, and its certificate. Both are signed, so any member may pass them on.
 
+import { askForCertificate, serveCertificates } from '@myelin/admission'
 import { type Clock, RecentMap } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Membership } from '@myelin/overlay'
 import type { Credentials } from '@myelin/session'
-import { askForCertificate, serveCertificates } from './certificate-question.ts'
 import type { MeshHost } from './mesh-host.ts'
 import type { MeshRecords } from './mesh-records.ts'
 import type { PaperSources } from './paper-sources.ts'

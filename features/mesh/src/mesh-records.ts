@@ -2,11 +2,12 @@
 // itself contains the static key and the keys for encrypted mail, and is a thousand bytes longer
 // than what all members have to know. It is signed by its agent, so any member may pass it on.
 
+import { answerAbout, type Fetching } from '@myelin/admission'
+import { registerBytes } from '@myelin/feature'
 import { type AgentId, decodePeerRecord, type PeerRecord, publicKeyOf } from '@myelin/identity'
 import type { Membership } from '@myelin/overlay'
-import { registerBytes } from './byte-types.ts'
 import type { MeshHost } from './mesh-host.ts'
-import { answerAbout, type Fetching, type PaperSources } from './paper-sources.ts'
+import type { PaperSources } from './paper-sources.ts'
 
 const typeName = 'mesh-record'
 const answerMs = 5_000

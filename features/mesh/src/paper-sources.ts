@@ -1,7 +1,7 @@
 // Who is asked for the record or the certificate of an agent, and how a member answers.
 
-import { type Clock, emptyBytes, TokenBucket } from '@myelin/base'
-import { type AgentId, agentIdOf } from '@myelin/identity'
+import { type Clock, TokenBucket } from '@myelin/base'
+import type { AgentId } from '@myelin/identity'
 import type { Membership } from '@myelin/overlay'
 
 export interface SourceParts {
@@ -11,13 +11,9 @@ export interface SourceParts {
   canCall(agent: AgentId): boolean
 }
 
-/** Returns this agent's own search for the papers of an author, while it is in progress. */
-export type Fetching = (agent: AgentId) => Promise<unknown> | undefined
-
 const askedMax = 4
 /** Each such call is a lookup, and a member can invent authors. */
 const authorCallRate = { burst: 32, perSecond: 1 } as const
-const keyBytes = 32
 
 export class PaperSources {
   readonly isBounded: boolean
@@ -44,16 +40,4 @@ export class PaperSources {
     yield* [...new Set([forwarder, ...others])].slice(0, askedMax - 1)
     if (id !== forwarder && canCall(id) && this.#authorCalls.take(1, clock.monotonicMs())) yield id
   }
-}
-
-/** Answers a question that is an agent's key. It waits for papers that are on their way here. */
-export function answerAbout(
-  question: Uint8Array,
-  fetching: Fetching | undefined,
-  paperOf: (agent: AgentId) => Uint8Array | undefined,
-): Uint8Array | Promise<Uint8Array> {
-  if (question.length !== keyBytes) return emptyBytes
-  const id = agentIdOf(question)
-  const answer = () => paperOf(id) ?? emptyBytes
-  return fetching?.(id)?.then(answer, answer) ?? answer()
 }

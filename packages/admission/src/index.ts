@@ -4,6 +4,12 @@ export { rulesOf, unknownRole } from './access-rules.ts'
 export { AgentAccess, openAgentAccess } from './agent-access.ts'
 export { anonymousPathCheck } from './anonymous-paths.ts'
 export { CarriedCredentials } from './carried-credentials.ts'
+export {
+  answerAbout,
+  askForCertificate,
+  type Fetching,
+  serveCertificates,
+} from './certificate-question.ts'
 export { AgentCertificates, heldCertificateName } from './certificates/agent-certificates.ts'
 export { isNearItsEnd, ownCertificates, watchExpiry } from './certificates/certificate-expiry.ts'
 export { type CertificateMaterial, certificatesIn } from './certificates/certificate-material.ts'

@@ -2,7 +2,7 @@
 
 export type { ControlPeer } from './protocol/control-peer.ts'
 export { type ControlReceipt, describeReceipt } from './protocol/control-receipt.ts'
-export { type AnycastOptions, type DoorAgent, requireMesh } from './protocol/door-agent.ts'
+export { type DoorAgent, requireMesh } from './protocol/door-agent.ts'
 export { forbidden, misuse } from './protocol/door-faults.ts'
 export { packedFlag } from './protocol/door-frame.ts'
 export {

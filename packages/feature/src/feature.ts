@@ -15,6 +15,7 @@ import type { DashboardPart, DashboardViewPart } from './dashboard.ts'
 import type { DoorOperation } from './door-operations.ts'
 import type { AllDuties, FeatureDuties, HealthLine } from './duties.ts'
 import type { FeatureHost } from './host.ts'
+import type { RunningMesh } from './mesh.ts'
 import type { Group, GroupMembers, Relation, ValueOf } from './settings/schema.ts'
 import type { FeatureStore, Restoring } from './stores.ts'
 
@@ -69,6 +70,8 @@ export interface Attachment {
   readonly transports?: readonly StreamTransport[]
   /** Binds the agent's UDP sockets in place of `core.datagramTransport`, to share them. @internal */
   readonly datagramTransport?: DatagramTransport
+  /** Returns the agent's mesh. The other features build on it, so its feature opens first and closes last. @internal */
+  mesh?(): RunningMesh | undefined
   /** Asked while the feature is not open, for what runs in a process of its own. */
   health?(): Promise<readonly HealthLine[]>
   /** Deletes what the attachment has stored of a removed peer, whether the feature is open or not. @internal */

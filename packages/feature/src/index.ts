@@ -102,6 +102,18 @@ export {
 export { forwardTo } from './forward.ts'
 export { givenName } from './given-name.ts'
 export type { FeatureHome, FeatureHost, FeatureJudge, IsolatedCalls, Isolation } from './host.ts'
+export {
+  type AgentMesh,
+  type AgentTopology,
+  type AnycastOptions,
+  type LocalPool,
+  localPool,
+  type MemberLookups,
+  type MeshFindOptions,
+  type MeshSubscribeOptions,
+  type NameLookups,
+  type RunningMesh,
+} from './mesh.ts'
 export { plainReason, withNames } from './plain-reason.ts'
 export type { DoorMethods, DoorReading, ProgramDoor } from './program-door.ts'
 export { agentIdForm } from './settings/agent-id-form.ts'

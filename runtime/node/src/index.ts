@@ -110,7 +110,7 @@ export {
 export type { ControlDeadLetter, DoorLimits } from '@myelin/door'
 export { doorPath, isDoorOpen, listenForDoor } from '@myelin/door/socket'
 export { Refusal } from '@myelin/fabric'
-export type { FeatureHealth, HealthReport } from '@myelin/feature'
+export type { AgentMesh, AnycastOptions, FeatureHealth, HealthReport } from '@myelin/feature'
 export { givenName, NodeError, registerBytes } from '@myelin/feature'
 export {
   isAgentHome,
@@ -132,7 +132,6 @@ export {
   type SubmitOptions,
 } from '@myelin/jobs'
 export { createLogger, type LogStream, streamSink } from '@myelin/logs'
-export type { AgentMesh, AnycastOptions } from '@myelin/mesh'
 export type { SessionStream } from '@myelin/session'
 export { jsonType } from '@myelin/wire'
 export type { AttachedAgent, CommonAgent } from './attach-agent.ts'

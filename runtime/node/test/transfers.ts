@@ -56,13 +56,6 @@ export const transfers: Transfers = [
     },
   },
   {
-    name: 'stream-in-mesh',
-    async run(scene) {
-      const [ann, bob] = await scene.agents(['ann', 'bob'], { mesh: { isOn: true } })
-      await scene.carry(byStream(ann, bob))
-    },
-  },
-  {
     name: 'topic',
     async run(scene) {
       const [ann, bob] = await scene.agents(['ann', 'bob'])
@@ -70,18 +63,6 @@ export const transfers: Transfers = [
         await bob.topics.subscribe<Uint8Array>('news', (message) => receive(message.payload)).ready
         for (const part of split(payload, 16_000))
           assert.deepEqual((await ann.topics.publish('news', part)).failed, [])
-      })
-    },
-  },
-  {
-    name: 'gossip',
-    async run(scene) {
-      const [ann, bob] = await scene.agents(['ann', 'bob'], { mesh: { isOn: true } })
-      await scene.carry(async (payload, receive) => {
-        bob.mesh?.subscribe('news', (message) => receive(message.payload as Uint8Array))
-        await scene.until(() => ann.mesh?.subscribes(bob.id, 'news'))
-        for (const part of split(payload, 200_000))
-          assert.equal(await ann.mesh?.publish('news', part, 'data'), 1)
       })
     },
   },

@@ -4,7 +4,7 @@
 import { type Clock, choreClock, type Random, withDeadline } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'
 import type { PeerEvent } from '@myelin/fabric'
-import type { HealthLine } from '@myelin/feature'
+import type { HealthLine, MemberLookups } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import {
   agentKey,
@@ -35,7 +35,7 @@ export interface BoundedViewParts extends Pick<BoundedParts, 'ended' | 'searched
 /** A member without hubs that has just started is not reported for being alone, in ms. */
 const settlingMs = 15_000
 
-export class BoundedView implements Disposable {
+export class BoundedView implements MemberLookups, Disposable {
   readonly membership: BoundedMembership
   readonly names: MeshNames
   readonly #parts: BoundedViewParts
@@ -67,7 +67,6 @@ export class BoundedView implements Disposable {
     this.#open.use(fabric.watchPeers((event) => this.#changed(event, revocations)))
   }
 
-  /** Looks for the addresses and the neighbours of an agent that is being dialled. */
   locate(id: AgentId): Promise<void> {
     return new Promise((resolve) => this.membership.finder.locate(id, resolve))
   }
@@ -88,7 +87,6 @@ export class BoundedView implements Disposable {
     return (await this.living(agentKey(id), signal)).some(({ agent }) => agent === id)
   }
 
-  /** Whether the mesh may have more members, or more subscribers of a topic, than this agent has found. */
   isPartial(topic: string | undefined): boolean {
     return topic === undefined || this.membership.finder.isCrowded(topicKey(tagOf(topicId(topic))))
   }

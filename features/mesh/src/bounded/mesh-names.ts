@@ -1,23 +1,21 @@
-// Who claims a name in a mesh with bounded views. The members that this agent knows say nothing about
-// the others, so a name counts only after a lookup.
+// Who claims a name in a mesh with bounded views.
 
+import type { NameLookups } from '@myelin/feature'
 import { type BoundedMembership, type Member, nameKey, prefixKey } from '@myelin/overlay'
 
-export class MeshNames {
+export class MeshNames implements NameLookups {
   readonly #finder: BoundedMembership['finder']
 
   constructor(finder: BoundedMembership['finder']) {
     this.#finder = finder
   }
 
-  /** The age of the last lookup in ms; infinite if there was none. */
   ageMs(name: string): number {
     const key = nameKey(name)
     const isAsked = this.#finder.providers(key).length > 0 || this.#finder.ageMs(key) === Infinity
     return this.#finder.ageMs(isAsked ? key : prefixKey(name))
   }
 
-  /** Looks for the members with this name, and if there is none, for those below it. */
   lookUp(name: string): Promise<void> {
     const { searches } = this.#finder
     return new Promise((resolve) =>
@@ -28,7 +26,6 @@ export class MeshNames {
     )
   }
 
-  /** False if the last lookup has reached no member. */
   isAnswered(name: string): boolean {
     return this.#finder.isAnswered(nameKey(name))
   }
@@ -37,7 +34,6 @@ export class MeshNames {
     return this.#finder.providers(nameKey(name))
   }
 
-  /** Whether more members claim the name than a lookup returns. */
   isCrowded(name: string): boolean {
     return this.#finder.isCrowded(nameKey(name))
   }

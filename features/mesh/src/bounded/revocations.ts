@@ -2,9 +2,9 @@
 
 import type { Clock } from '@myelin/base'
 import type { Received } from '@myelin/fabric'
+import { registerBytes } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { RevocationSpread } from '@myelin/overlay'
-import { registerBytes } from '../byte-types.ts'
 import { LossySender } from '../lossy-sender.ts'
 import type { MeshHost } from '../mesh-host.ts'
 

@@ -25,13 +25,12 @@ import type {
   SubscribeOptions,
   Subscription,
 } from '@myelin/fabric'
-import type { HealthReport } from '@myelin/feature'
+import type { AnycastOptions, HealthReport } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { DeadLetter, MessageReader, ReaderOptions, TakenMail } from '@myelin/mail'
 import type { RequestOptions } from '@myelin/session'
 import type { BuiltInName, BuiltInPayloads } from '@myelin/wire'
 import type { ControlPeer } from '../protocol/control-peer.ts'
-import type { AnycastOptions } from '../protocol/door-agent.ts'
 import type { StreamHandler } from './attached-streams.ts'
 
 /** Options of `attachAgent`. */

@@ -4,15 +4,12 @@ import type {
   Agent,
   AgentMail,
   AgentTopics,
-  MessageOptions,
   PublicationHandler,
   Received,
   SubscribeOptions,
 } from '@myelin/fabric'
-import { NodeError } from '@myelin/feature'
+import { type AnycastOptions, NodeError } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { Balance } from '@myelin/overlay/basics'
-import type { RequestOptions } from '@myelin/session'
 
 type Messaging = 'send' | 'sendMany' | 'request' | 'requestStream' | 'stream'
 
@@ -24,18 +21,6 @@ export interface DoorAgent
   readonly mail: AgentMail
   readonly topics: AgentTopics
   readonly mesh: DoorMesh | undefined
-}
-
-/** Options of `anycast`. `timeoutMs` covers all attempts together. */
-export interface AnycastOptions extends RequestOptions, MessageOptions {
-  /** The default is `nearest`, or `consistent-hash` if there is a key. */
-  readonly balance?: Balance | undefined
-  /** Calls with the same key go to the same subscriber, from every caller. */
-  readonly key?: string | undefined
-  /** Lets another subscriber run the call again if the first is lost in the middle of it. */
-  readonly isRepeatable?: boolean | undefined
-  /** Limits the choice to some subscribers. */
-  readonly isFor?: ((agent: AgentId) => boolean) | undefined
 }
 
 export interface DoorMesh {

@@ -13,11 +13,11 @@ import {
 } from '@myelin/base/check'
 import { optionCheck } from '@myelin/base/options'
 import type { MailSendOptions, PathOptions, PublishOptions, SendOptions } from '@myelin/fabric'
+import type { AnycastOptions } from '@myelin/feature'
 import { controlTimeoutMsMax, option, shortText } from '@myelin/feature/methods'
 import { mailPathNames, mailPriorities, mailTtlMsMax, type QueueReaderOptions } from '@myelin/mail'
 import { balances } from '@myelin/overlay/basics'
 import type { RequestOptions } from '@myelin/session'
-import type { AnycastOptions } from './door-agent.ts'
 import { misuse } from './door-faults.ts'
 import { doorCreditBytes, doorCreditBytesMax, doorPatternsMax, listenedTypesMax } from './limits.ts'
 

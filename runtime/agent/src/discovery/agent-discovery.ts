@@ -14,9 +14,9 @@ import {
   withDeadline,
 } from '@myelin/base'
 import { checkOptions, is } from '@myelin/base/options'
+import type { RunningMesh } from '@myelin/feature'
 import { peerFault } from '@myelin/feature'
 import { type AgentId, parseAgentId, type TrustStore } from '@myelin/identity'
-import type { RunningMesh } from '@myelin/mesh'
 import type {
   Discovery,
   DiscoveryEvent,

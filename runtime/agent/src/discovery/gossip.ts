@@ -1,6 +1,6 @@
 // Finds the agents that the members of the mesh know. Membership reports them, and this passes them on.
 
-import type { AgentMesh } from '@myelin/mesh'
+import type { AgentMesh } from '@myelin/feature'
 import type { Discovery } from '@myelin/overlay'
 
 export function gossip(mesh: AgentMesh): Discovery {

@@ -1,10 +1,10 @@
 // Creates the discovery methods that the configuration names.
 
 import type { Clock, Logger, Random } from '@myelin/base'
+import type { AgentMesh } from '@myelin/feature'
 import { NodeError } from '@myelin/feature'
 import { parseAgentId } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
-import type { AgentMesh } from '@myelin/mesh'
 import type { Discovery } from '@myelin/overlay'
 import { splitPeer } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'

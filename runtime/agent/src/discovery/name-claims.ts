@@ -6,8 +6,8 @@
 
 import { RecentMap } from '@myelin/base'
 import { type Fabric, FabricError } from '@myelin/fabric'
+import type { RunningMesh } from '@myelin/feature'
 import { type AgentId, agentNameText, type TrustEntry, type TrustStore } from '@myelin/identity'
-import type { RunningMesh } from '@myelin/mesh'
 import { earlierHoldersMax, lookupValidMs, rememberedNamesMax } from './limits.ts'
 
 export interface NameClaimParts {

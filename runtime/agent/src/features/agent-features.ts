@@ -12,6 +12,7 @@ import type {
   Forgetting,
   GroupMembers,
   RemainingParts,
+  RunningMesh,
   Supplied,
 } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
@@ -46,6 +47,7 @@ export class FeatureRunner implements AgentFeatures {
   readonly features: readonly AnyFeature[]
   readonly #host: SharedHost
   readonly #slots: readonly Slot[]
+  #meshSlot: Slot | undefined
 
   constructor(features: readonly AnyFeature[], host: SharedHost) {
     this.features = features
@@ -89,6 +91,7 @@ export class FeatureRunner implements AgentFeatures {
     // Unread mail goes to a handler as soon as there is one, and would open a feature that is half attached.
     for (const type of names) mailbox.limitHandler(type, () => false)
     for (const slot of this.#slots) await slot.attach()
+    this.#meshSlot = this.#slots.find(({ attached }) => attached.mesh !== undefined)
     for (const { attached } of this.#slots)
       if (attached.hides) hiding.sources.push((peer) => attached.hides?.(peer) === true)
     for (const { attached, feature } of this.#slots) {
@@ -119,6 +122,10 @@ export class FeatureRunner implements AgentFeatures {
     return this.#slots.find(({ attached }) => attached.isolated !== undefined)?.attached.isolated
   }
 
+  get mesh(): RunningMesh | undefined {
+    return this.#meshSlot?.attached.mesh?.()
+  }
+
   get offers(): NonNullable<Attachment['offers']> {
     return Object.assign({}, ...this.#slots.map(({ attached }) => attached.offers))
   }
@@ -132,13 +139,13 @@ export class FeatureRunner implements AgentFeatures {
   }
 
   async start(): Promise<void> {
-    for (const slot of this.#slots) await slot.start()
+    for (const slot of this.#inStartOrder()) await slot.start()
   }
 
   /** Closes all features, the last one first, even if some of them fail. */
   async close(drainMs: number): Promise<void> {
     await using closing = new AsyncDisposableStack()
-    for (const slot of this.#slots) closing.defer(() => slot.close(drainMs))
+    for (const slot of this.#inStartOrder()) closing.defer(() => slot.close(drainMs))
   }
 
   /** The same for what they have attached. */
@@ -230,6 +237,10 @@ export class FeatureRunner implements AgentFeatures {
     if (slot !== undefined) return slot
     const hint = 'pass it to createAgent in "features"'
     throw featureFault(`this agent does not have the feature "${feature?.name}"; ${hint}`)
+  }
+
+  #inStartOrder(): Iterable<Slot> {
+    return new Set(this.#meshSlot ? [this.#meshSlot, ...this.#slots] : this.#slots)
   }
 }
 

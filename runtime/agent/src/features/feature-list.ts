@@ -13,7 +13,15 @@ export const ownStores: RegExp =
 const pathPattern = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/
 
 /** The built-in features that have run under a FIPS provider. The mode refuses all others. */
-const fipsFeatures: readonly string[] = ['claims', 'cluster', 'datagrams', 'jobs', 'nat', 'vault']
+const fipsFeatures: readonly string[] = [
+  'claims',
+  'cluster',
+  'datagrams',
+  'jobs',
+  'mesh',
+  'nat',
+  'vault',
+]
 
 export const builtInFeatures: readonly AnyFeature[] = inOrder(Object.values(builtIn))
 

@@ -3,10 +3,10 @@
 
 import { type Clock, describeError, type Logger, type Random } from '@myelin/base'
 import type { PeerInfo } from '@myelin/fabric'
+import type { AgentMesh } from '@myelin/feature'
 import type { Home } from '@myelin/home'
 import { type AgentId, fileKeys, type SigningKey } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
-import type { AgentMesh } from '@myelin/mesh'
 import type { StreamTransport } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentCore } from '../core.ts'

@@ -15,12 +15,11 @@ import {
   programMembers,
   programMesh,
 } from '@myelin/fabric'
-import type { HealthLine, HealthReport } from '@myelin/feature'
+import type { HealthLine, HealthReport, RunningMesh } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
 import { issueAccessToken } from '@myelin/guard'
 import type { PeerMemory } from '@myelin/home'
 import { type AgentId, type PeerRecord, statementBytes, type TrustStore } from '@myelin/identity'
-import type { RunningMesh } from '@myelin/mesh'
 import { restoreHealth } from '../backup/restore-todo.ts'
 import type { Configuration } from '../configuration/config-settings.ts'
 import { type AgentCore, publicRecord, settingEffects, topicRecords } from '../core.ts'
@@ -75,8 +74,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly resources: AgentResources
   readonly contacts: Contacts
   readonly [topicRecords]: TopicRecords
-  mesh: OwnMembers['mesh']
-  runningMesh: RunningMesh | undefined
   /** The addresses on which it could not listen as usual. */
   portHealth: readonly HealthLine[] = []
   readonly #state: AgentState
@@ -84,6 +81,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
   readonly #health: AgentHealth
   readonly homeWatch: HomeWatch
   readonly #opened: AsyncDisposableStack
+  #mesh: OwnMembers['mesh']
   #nnp: NnpEndpoint | undefined
   #closing: Promise<void> | undefined
   #closeOptions: CloseOptions | undefined
@@ -182,6 +180,16 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return this.fabric.types
   }
 
+  get runningMesh(): RunningMesh | undefined {
+    return this.features.mesh
+  }
+
+  get mesh(): OwnMembers['mesh'] {
+    const plain = this.#mesh === undefined ? this.runningMesh?.toMembers() : undefined
+    if (plain !== undefined) this.#mesh = programMesh(this.#host?.mesh(plain) ?? plain, this.types)
+    return this.#mesh
+  }
+
   get configuration(): Configuration {
     return this.#state.configuration
   }
@@ -227,13 +235,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     await this.fabric.listen(address)
     await this.#state.publicRecord.settled()
     this.mesh?.announce()
-  }
-
-  /** The agent joins its mesh once it listens. */
-  useMesh(running: RunningMesh): void {
-    this.runningMesh = this.use(running)
-    const plain = running.toMembers()
-    this.mesh = programMesh(this.#host?.mesh(plain) ?? plain, this.types)
   }
 
   /** Closes a resource with the agent, before everything that was opened earlier. */
@@ -305,8 +306,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
         async () => this.portHealth.map((line) => ({ ...line, about: 'listen' })),
         async () =>
           (this.network.relay?.health() ?? []).map((line) => ({ ...line, about: 'relay' })),
-        async () =>
-          (this.runningMesh?.bounded?.health() ?? []).map((line) => ({ ...line, about: 'mesh' })),
         () => restoreHealth(state.configuration.home),
         () => this.features.health(),
       ],

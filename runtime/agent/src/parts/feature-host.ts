@@ -7,18 +7,17 @@ import type { Auditing } from '@myelin/audit'
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { httpRules } from '@myelin/config'
 import type { KnownPeer, Messaging } from '@myelin/fabric'
-import type { AnyFeature, Isolation, StateCopy } from '@myelin/feature'
+import type { AgentMesh, AnyFeature, Isolation, StateCopy } from '@myelin/feature'
 import type { SecurityLog } from '@myelin/guard'
 import type { Home, KeptBinding, PeerMemory } from '@myelin/home'
 import { openAgentKeys } from '@myelin/home'
 import type { AgentId, MailKeys } from '@myelin/identity'
 import type { MailStore } from '@myelin/mail'
-import type { AgentMesh } from '@myelin/mesh'
 import type { SessionEnvironment } from '@myelin/session'
 import type { DatagramTransport } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
-import type { AgentCore } from '../core.ts'
-import type { AgentFeatures } from '../features/agent-features.ts'
+import { type AgentCore, topicRecords } from '../core.ts'
+import type { FeatureRunner } from '../features/agent-features.ts'
 import type { BuiltInFeature, PartsOf } from '../features/feature-types.ts'
 import type { SharedHost } from '../features/slot.ts'
 import type { SettingEffects } from '../health/setting-effects.ts'
@@ -78,7 +77,7 @@ export interface HostingProgram {
 /** The mesh and the relay are there before any configured feature opens, but not yet for `attach`. */
 interface HostingAgent extends AgentCore {
   readonly network: { readonly relay: AgentRelay | undefined }
-  readonly features: Pick<AgentFeatures, 'forgetPeer'>
+  readonly features: Pick<FeatureRunner, 'forgetPeer' | 'offers'>
 }
 
 export function featureHost(agent: HostingAgent, state: AgentState): SharedHost {
@@ -161,6 +160,12 @@ export function featureHost(agent: HostingAgent, state: AgentState): SharedHost 
     loadInnerSettings: async (sources: InnerSources) =>
       await (await import('../requirements/inner-settings.ts')).loadInnerSettings(sources),
     openKeys: (store: Store) => openAgentKeys({ store, passphrase, random, place: undefined }),
+    security: agent.security,
+    peerMemory: state.memory,
+    topicMemory: agent[topicRecords],
+    get offers() {
+      return agent.features.offers
+    },
     get mesh() {
       return agent.runningMesh
     },

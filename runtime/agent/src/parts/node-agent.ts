@@ -19,13 +19,12 @@ import type {
   ContractTopics,
   PeerTarget,
 } from '@myelin/fabric'
-import type { HealthReport } from '@myelin/feature'
+import type { AgentMesh, AnycastOptions, HealthReport } from '@myelin/feature'
 import type { NnpEndpoint } from '@myelin/gateway'
 import type { AccessTerms, SecurityLog } from '@myelin/guard'
 import type { AuditLog } from '@myelin/guard/audit'
 import type { AgentId, JoinTokenBook, PeerRecord, TrustStore } from '@myelin/identity'
 import type { P2PNode } from '@myelin/libp2p'
-import type { AgentMesh, AnycastOptions } from '@myelin/mesh'
 import type { Configuration, PartialConfiguration } from '../configuration/config-settings.ts'
 import type { AgentDiscovery } from '../discovery/agent-discovery.ts'
 import type { AgentFeatures } from '../features/agent-features.ts'

@@ -4,8 +4,8 @@
 
 import { backoffMs, type Clock, type Random, type Timer } from '@myelin/base'
 import type { PeerEvent } from '@myelin/fabric'
+import type { AgentMesh } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
-import type { AgentMesh } from '@myelin/mesh'
 import type { AgentCore } from '../core.ts'
 import { peersOf } from './agent-peers.ts'
 

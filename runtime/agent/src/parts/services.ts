@@ -11,9 +11,9 @@ import {
   servedOf,
   servicesType,
 } from '@myelin/fabric'
+import type { RunningMesh } from '@myelin/feature'
 import { allows } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
-import type { RunningMesh } from '@myelin/mesh'
 import { darkTransportName } from '@myelin/transport/hidden-address'
 import { isFeatureType } from '@myelin/wire'
 import type { AgentCore } from '../core.ts'

@@ -31,8 +31,6 @@ export async function startAgent(parts: StartParts): Promise<void> {
   const { home, memory, mailKeys, mailStore, publicRecord } = belongings
   const agent = creation.agent()
   const state = { configuration, home, mailKeys, mailStore, clock, random, logger }
-  // Loaded before the agent listens, so that no session waits for it.
-  const { RunningMesh } = configuration.mesh.isOn ? await import('@myelin/mesh/running-mesh') : {}
   await publicRecord.settled()
   for (const peer of memory.list()) agent.fabric.learn(peer)
   rememberPeers(agent, logger)
@@ -59,15 +57,14 @@ export async function startAgent(parts: StartParts): Promise<void> {
       store: home.store,
     })
   } else await listenOnAll({ addresses, listen: (address) => agent.listen(address) })
-  const { isolated, offers } = agent.features
+  const { isolated } = agent.features
   if (isolated !== undefined) await agent.listen(isolated.address)
   if (agent.network.libp2p !== undefined)
     await listenOverLibp2p(agent, agent.network.libp2p, logger)
   for (const address of configuration.nnp.listen) await agent.network.nnp.listen(address)
   for (const peer of configuration.peers) learnAddress(agent.fabric, peer)
-  if (RunningMesh !== undefined) {
+  if (configuration.mesh.isOn) {
     await agent.listen(tunnelAddress(agent.id))
-    agent.useMesh(new RunningMesh({ agent, offers, topicMemory: agent[topicRecords], ...state }))
     tellLinks(named, agent.fabric.audience)
   }
   await agent.features.start()

@@ -2,7 +2,7 @@
 // relays, gets its own mail from relays, and keeps mail for others if its settings say so.
 
 import { join } from 'node:path'
-import { peerRoomOf } from '@myelin/admission'
+import { peerRoomOf, serveCertificates } from '@myelin/admission'
 import {
   type Clock,
   type Logger,
@@ -28,7 +28,6 @@ import type { Home } from '@myelin/home'
 import { type AgentId, type PeerRecord, parseAgentId } from '@myelin/identity'
 import { MailRelay, MemoryMailStore, PeerRecordStore, sealedPath } from '@myelin/mail'
 import { LastingMailStore } from '@myelin/mail/store'
-import { serveCertificates } from '@myelin/mesh'
 import { splitPeer } from '@myelin/transport'
 import type { Configuration } from '../configuration/config-settings.ts'
 import type { AgentEngine } from './agent-engine.ts'

@@ -4,7 +4,7 @@ import type { AgentCore } from '@myelin/agent'
 import type { DoorAgent } from '@myelin/door'
 import type { Agent, Messaging } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
-import type { AgentMesh } from '@myelin/mesh'
+import type { AgentMesh } from '@myelin/feature'
 import { meshWithPrograms } from './program-mesh.ts'
 
 export type MessagingMembers = Pick<

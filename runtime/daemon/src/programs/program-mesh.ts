@@ -2,8 +2,8 @@
 
 import type { Handler, PublicationHandler } from '@myelin/fabric'
 import type { LocalProgram } from '@myelin/fabric/local'
-import type { AgentMesh } from '@myelin/mesh'
-import { type LocalPool, localPool } from '@myelin/mesh'
+import type { AgentMesh } from '@myelin/feature'
+import { type LocalPool, localPool } from '@myelin/feature'
 
 type Members = 'publish' | 'broadcast' | 'subscribe' | 'serve' | 'anycast' | 'anycastStream'
 

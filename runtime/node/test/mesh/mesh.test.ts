@@ -71,7 +71,7 @@ test('a name means a member that we have no session with, unless another claims 
   const names = ['reviewer', 'writer', 'writer']
   const members = ids.map((id, i) => ({ agent: id, name: names[i], state: 'alive' }))
   const mesh = { members: () => members, [Symbol.asyncDispose]: async () => {} }
-  Object.assign(agent, { runningMesh: mesh })
+  Object.defineProperty(agent, 'runningMesh', { value: mesh })
   assert.equal(agent.sessions.resolve('reviewer'), ids[0])
   assert.throws(() => agent.sessions.resolve('writer'), /several peers have this name/)
   assert.equal(agent.sessions.resolve(ids[1] ?? ''), ids[1])

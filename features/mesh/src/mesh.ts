@@ -14,7 +14,15 @@ import {
   type Received,
   type ServedTopic,
 } from '@myelin/fabric'
-import type { Home } from '@myelin/home'
+import type {
+  AgentMesh,
+  AgentTopology,
+  AnycastOptions,
+  FeatureHome,
+  MeshFindOptions,
+  MeshSubscribeOptions,
+  RunningMesh,
+} from '@myelin/feature'
 import type { AgentId, PeerRecord } from '@myelin/identity'
 import {
   encodeOffer,
@@ -31,14 +39,12 @@ import {
   topicId,
 } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
-import type { AgentMesh } from './agent-mesh.ts'
-import { type AgentTopology, keepTopology, ownPosition } from './agent-topology.ts'
-import { Anycast, type AnycastOptions } from './anycast.ts'
+import { keepTopology, ownPosition } from './agent-topology.ts'
+import { Anycast } from './anycast.ts'
 import { boundedTopology } from './bounded/bounded-topology.ts'
 import { BoundedView } from './bounded/bounded-view.ts'
 import { type AnyMembership, MemberLink } from './member-link.ts'
-import { type MeshFindOptions, searchOf } from './member-search.ts'
-import type { MeshSubscribeOptions } from './mesh-gossip.ts'
+import { searchOf } from './member-search.ts'
 import { MeshGossip } from './mesh-gossip.ts'
 import type { MeshHost } from './mesh-host.ts'
 import { readMesh } from './mesh-metrics.ts'
@@ -52,7 +58,7 @@ import { boundedTopicMembers, fullTopicMembers, type TopicMembers } from './topi
 export interface MeshParts {
   readonly agent: MeshHost
   readonly configuration: CoreConfiguration
-  readonly home: Home
+  readonly home: FeatureHome
   /** What the agent knows of its peers' topics. */
   readonly topicMemory: TopicMemory
   /** What the features of the agent do for other members. */
@@ -62,7 +68,7 @@ export interface MeshParts {
   readonly logger: Logger
 }
 
-export class RunningMesh implements AgentMesh, AsyncDisposable {
+export class Mesh implements RunningMesh, AsyncDisposable {
   readonly offer: RelayOffer
   readonly #parts: MeshParts
   readonly #listeners = new Set<(event: MembershipEvent) => void>()
@@ -73,10 +79,9 @@ export class RunningMesh implements AgentMesh, AsyncDisposable {
   readonly #records: MeshRecords
   readonly #papers: MeshPapers
   readonly #open = new AsyncDisposableStack()
-  /** Which members keep sessions with each other, and how the others are reached. */
   readonly topology: AgentTopology
-  /** Undefined with a full view. */
   readonly bounded: BoundedView | undefined
+  #hasLeft = false
 
   constructor(parts: MeshParts) {
     const { agent, configuration, home, clock, random } = parts
@@ -182,7 +187,6 @@ export class RunningMesh implements AgentMesh, AsyncDisposable {
     return this.#papers.fetch(agent)
   }
 
-  /** Does the same for every member. */
   introduceAll(): Promise<void> {
     return this.#papers.fetchAll()
   }
@@ -197,6 +201,8 @@ export class RunningMesh implements AgentMesh, AsyncDisposable {
   }
 
   join(found: readonly PeerTarget[]): void {
+    // Discovery closes after the mesh, and may find an agent meanwhile.
+    if (this.#hasLeft) return
     for (const target of found) this.#membership.join(this.#parts.agent.fabric.resolve(target))
   }
 
@@ -259,12 +265,10 @@ export class RunningMesh implements AgentMesh, AsyncDisposable {
     return serving.move()
   }
 
-  /** The topics of this agent for the list of services, each with the type that it serves if that is known. */
   get served(): readonly ServedTopic[] {
     return this.#gossip.served
   }
 
-  /** The documented members, as functions that need no `this`. */
   toMembers(): AgentMesh {
     const { offer, topology, isBounded } = this
     return {
@@ -295,6 +299,7 @@ export class RunningMesh implements AgentMesh, AsyncDisposable {
 
   /** Announces that this agent leaves. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#hasLeft = true
     await this.#membership.leave()
     await this.#open.disposeAsync()
   }

@@ -3,26 +3,34 @@
 //
 //   mesh-certificate, relay-certificate  an agent's key (32) → its credentials, or nothing
 
+import { emptyBytes } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'
-import { type AgentId, publicKeyOf } from '@myelin/identity'
+import { registerBytes } from '@myelin/feature'
+import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import { type Credentials, decodeCredentials } from '@myelin/session'
-import { registerBytes } from './byte-types.ts'
-import type { MeshHost } from './mesh-host.ts'
-import { answerAbout, type Fetching } from './paper-sources.ts'
+import type { AgentAccess } from './agent-access.ts'
+import type { AgentCertificates } from './certificates/agent-certificates.ts'
+
+/** Returns this agent's own search for the papers of an author, while it is in progress. */
+export type Fetching = (agent: AgentId) => Promise<unknown> | undefined
 
 /**
  * There are two names for one question, because a role may admit a peer to the mesh but not as a
  * relay, or the reverse.
  */
-export type CertificateQuestion = 'mesh-certificate' | 'relay-certificate'
+type CertificateQuestion = 'mesh-certificate' | 'relay-certificate'
 
 const answerMs = 5_000
+const keyBytes = 32
 
 type Asker = Pick<Fabric, 'types' | 'request'>
 
 /** Answers the question, until disposed. */
 export function serveCertificates(
-  agent: Pick<MeshHost, 'security' | 'fabric'>,
+  agent: {
+    readonly fabric: Fabric
+    readonly security: { readonly access: AgentAccess; readonly certificates: AgentCertificates }
+  },
   type: CertificateQuestion,
   fetching?: Fetching,
 ): Disposable {
@@ -50,4 +58,16 @@ export async function askForCertificate(
   } catch {
     return undefined
   }
+}
+
+/** Answers a question that is an agent's key. It waits for papers that are on their way here. */
+export function answerAbout(
+  question: Uint8Array,
+  fetching: Fetching | undefined,
+  paperOf: (agent: AgentId) => Uint8Array | undefined,
+): Uint8Array | Promise<Uint8Array> {
+  if (question.length !== keyBytes) return emptyBytes
+  const id = agentIdOf(question)
+  const answer = () => paperOf(id) ?? emptyBytes
+  return fetching?.(id)?.then(answer, answer) ?? answer()
 }
