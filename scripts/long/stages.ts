@@ -70,7 +70,7 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     when: 'first',
   },
   checks: {
-    summary: 'types, lint, layers, cycles, requirements, docs, words, exports, loads and version',
+    summary: 'types, lint, layers, cycles, requirements, docs, exports, loads and version',
     command: script('check'),
     inputs: 'everything',
     // Both run the compiler.
