@@ -24,6 +24,7 @@ export class SharedDocument<Key extends string, Value> {
   readonly #entries = new Map<Key, Value>()
   readonly #shared: SharedEntries | undefined
   readonly #whole: StoredDocument
+  #revision = 0
 
   private constructor(store: Store, form: DocumentForm<Key, Value>) {
     this.#form = form
@@ -53,6 +54,11 @@ export class SharedDocument<Key extends string, Value> {
     return this.#entries
   }
 
+  /** Differs after each change of `entries`. */
+  get revision(): number {
+    return this.#revision
+  }
+
   /**
    * Takes over the changes of other processes. Returns the changed keys with their previous values.
    */
@@ -60,6 +66,7 @@ export class SharedDocument<Key extends string, Value> {
     const before = new Map<Key, Value | undefined>()
     for (const [name, text] of this.#shared?.changes() ?? []) {
       const key = name as Key
+      this.#revision += 1
       before.set(key, this.#entries.get(key))
       this.#entries.delete(key)
       if (text === undefined) continue
@@ -77,6 +84,7 @@ export class SharedDocument<Key extends string, Value> {
     const before = this.#entries.get(key)
     const isKnown = this.#entries.delete(key)
     this.#entries.set(key, value)
+    this.#revision += 1
     if (this.#shared === undefined) {
       await this.#writeWhole()
       return true
@@ -86,6 +94,7 @@ export class SharedDocument<Key extends string, Value> {
     } catch (error) {
       // An entry that could not be stored is undone, unless it was changed again in the meantime.
       if (this.#entries.get(key) === value) {
+        this.#revision += 1
         if (before === undefined) this.#entries.delete(key)
         else this.#entries.set(key, before)
       }
@@ -96,6 +105,7 @@ export class SharedDocument<Key extends string, Value> {
   /** Removes an entry at once. `durable` resolves when that would survive a crash. */
   remove(key: Key): { readonly wasThere: boolean; readonly durable: Promise<void> } {
     const wasThere = this.#entries.delete(key)
+    this.#revision += 1
     if (this.#shared !== undefined) return this.#shared.remove(key)
     return { wasThere, durable: wasThere ? this.#writeWhole() : Promise.resolve() }
   }

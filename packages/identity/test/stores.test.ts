@@ -41,6 +41,32 @@ test('nobody is trusted until added, and trust survives a restart', async () => 
   assert.deepEqual((await TrustStore.open(store)).list(), [entry(bob)])
 })
 
+test('a name finds the entries that have it after every change, also before that is durable', async () => {
+  const names = ['Zo\u00eb', 'Zoe\u0308', 'ann']
+  const step = fc.record({
+    kind: fc.constantFrom('add', 'lend', 'unlend', 'remove'),
+    keys: fc.constantFrom(alice, bob),
+    name: fc.constantFrom(...names),
+  })
+  const property = fc.asyncProperty(fc.array(step), async (steps) => {
+    const trust = await TrustStore.open(memoryStore())
+    for (const { kind, keys, name } of steps) {
+      const changed = {
+        add: () => trust.add({ ...entry(keys), name }),
+        lend: () => trust.lend({ ...entry(keys), name, source: 'mesh' }),
+        unlend: () => trust.unlend(keys.agent),
+        remove: () => trust.remove(keys.agent),
+      }[kind]()
+      for (const asked of names) {
+        const expected = trust.list().filter((one) => one.name?.normalize() === asked.normalize())
+        assert.deepEqual(trust.named(asked), expected)
+      }
+      await changed
+    }
+  })
+  await fc.assert(property, { seed: 1 })
+})
+
 test('adding an agent again replaces what was known', async () => {
   const store = memoryStore()
   const trust = await TrustStore.open(store)

@@ -4,6 +4,7 @@
 
 import type { Clock, Store } from '@myelin/base'
 import { type AgentId, parseAgentId } from '../agent-id.ts'
+import { agentNameText } from '../agent-name.ts'
 import { IdentityError } from '../errors.ts'
 import { rolesPerAgentMax, trustedAgentsMax } from '../limits.ts'
 import { type DocumentForm, SharedDocument } from '../shared-document.ts'
@@ -73,6 +74,7 @@ export class TrustStore {
   readonly #lent = new Map<AgentId, TrustEntry>()
   readonly #watchers = new Set<TrustWatcher>()
   readonly #clock: Pick<Clock, 'wallMs'> | undefined
+  #index: { readonly revision: number; readonly byName: Map<string, TrustEntry[]> } | undefined
 
   private constructor(
     document: SharedDocument<AgentId, TrustEntry>,
@@ -102,6 +104,16 @@ export class TrustStore {
   /** Lists all trusted agents. */
   list(): TrustEntry[] {
     return [...this.#document.entries.values(), ...this.#lent.values()]
+  }
+
+  /** The entries with a name, however its letters are encoded. Every call by name asks this. @internal */
+  named(name: string): readonly TrustEntry[] {
+    const { revision } = this.#document
+    if (this.#index?.revision !== revision) {
+      const named = this.list().filter((entry) => entry.name)
+      this.#index = { revision, byName: Map.groupBy(named, (one) => agentNameText(one.name ?? '')) }
+    }
+    return this.#index.byName.get(agentNameText(name)) ?? []
   }
 
   /**
@@ -161,13 +173,16 @@ export class TrustStore {
     if (before !== undefined && before.source !== 'mesh') return
     if (before === undefined && this.size >= trustedAgentsMax) return
     this.#lent.set(entry.agent, entry)
+    this.#index = undefined
     this.#tell(entry.agent, before, 'added')
   }
 
   /** Ends the trust that `lend` has given. Nothing is written. @internal */
   unlend(agent: AgentId): void {
     const before = this.#lent.get(agent)
-    if (this.#lent.delete(agent)) this.#tell(agent, before, 'lapsed')
+    if (!this.#lent.delete(agent)) return
+    this.#index = undefined
+    this.#tell(agent, before, 'lapsed')
   }
 
   /**

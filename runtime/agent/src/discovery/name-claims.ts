@@ -104,7 +104,7 @@ export class NameClaims {
     const isIt = matcher(name)
     const members = (mesh?.members() ?? []).filter(({ state }) => !hasEnded(state))
     const found = mesh?.bounded?.names.claimants(name) ?? []
-    const named = [...trust.list(), ...members, ...found].filter((one) => isIt(one.name))
+    const named = [...trust.named(name), ...[...members, ...found].filter((one) => isIt(one.name))]
     const connected = [...fabric.sessionsByPeer().keys()].filter((id) =>
       this.#isConnectedAs(id, name),
     )
@@ -129,9 +129,8 @@ export class NameClaims {
 
   /** An agent that joined with a token has brought its own name. */
   #given(name: string): AgentId[] {
-    const isIt = matcher(name)
-    const entries = this.#parts.trust.list()
-    return entries.filter((one) => one.source !== 'token' && isIt(one.name)).map((one) => one.agent)
+    const entries = this.#parts.trust.named(name)
+    return entries.filter((one) => one.source !== 'token').map((one) => one.agent)
   }
 
   /** A dark domain is called by its address. It must not take the place of a peer by its name. */
