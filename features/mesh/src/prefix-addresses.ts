@@ -2,10 +2,11 @@
 // below it. The choice stays until that member fails or leaves, so that messages keep their order.
 
 import { RecentMap } from '@myelin/base'
+import type { AgentTopology } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { Member } from '@myelin/overlay'
 import { isLiving } from '@myelin/overlay/basics'
-import type { AgentTopology, MemberList } from './agent-topology.ts'
+import type { MemberList } from './agent-topology.ts'
 
 const prefixesMax = 1_024
 

@@ -2,9 +2,10 @@
 // the lookup of that agent has shown.
 
 import { tunnelTransportName } from '@myelin/fabric'
+import type { AgentTopology } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { type BoundedMembership, prefixTable, type Route } from '@myelin/overlay'
-import { type AgentTopology, isHidden, type MemberList, takeShortCut } from '../agent-topology.ts'
+import { isHidden, type MemberList, takeShortCut } from '../agent-topology.ts'
 import type { MeshHost } from '../mesh-host.ts'
 
 export function boundedTopology(
