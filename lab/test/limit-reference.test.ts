@@ -15,8 +15,15 @@ const units: Readonly<Record<string, number>> = {
   h: 3_600_000,
   days: 86_400_000,
 }
-/** These appear in a message, and bound nothing that a user chooses. */
-const internal = ['engineFetchMax', 'htxWindowBytesMax', 'packetBytesMax', 'epsilonMax']
+/** These appear in a message or in SQL, and bound nothing that a user chooses. */
+const internal = [
+  'engineFetchMax',
+  'htxWindowBytesMax',
+  'packetBytesMax',
+  'epsilonMax',
+  'cursorsMax',
+  'mailPackMessagesMax',
+]
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const rows = Array.from(
