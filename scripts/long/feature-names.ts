@@ -38,6 +38,8 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     command('site', '[a-z]+'),
   ],
   'runtime/lint': ['\\blint'],
+  // Routes, mixes, dark domains, coding agents and the gossip of claims build on it.
+  'features/mesh': ['mesh', 'anycast', 'onion', 'dark', 'assistant', word('(?:mix(?:es)?|claims)')],
   'features/mix': [word('mix(?:es|net)?')],
   // It runs in every agent with a mesh or libp2p.
   'features/nat': [word('nat'), 'hole', 'punch', 'mesh', 'libp2p'],
