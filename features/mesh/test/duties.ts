@@ -6,6 +6,7 @@ export const uses: readonly Use[] = [
     feature: 'mesh',
     duties: {
       ...withoutDuties('It stores nothing of its own, and follows the trust store.'),
+      end: { doesNotApply: 'To leave the mesh, turn off the setting `mesh.isOn`.' },
       health: {
         says: 'A member with a bounded view reports that it has no neighbour.',
         shownBy: {

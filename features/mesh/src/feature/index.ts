@@ -39,6 +39,7 @@ export const mesh: Feature<
       // The mesh follows the trust store by itself.
       forgetPeer: async () => ({ remaining: [], unchecked: [] }),
       end: () => {
+        if (running === undefined) return
         const message = 'the mesh stores nothing of its own; to leave it, set mesh.isOn = false'
         throw new NodeError('NODE_FEATURE', message, { kind: 'usage' })
       },

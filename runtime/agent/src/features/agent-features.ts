@@ -19,7 +19,7 @@ import type { AgentId } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import { isFeatureType, keepTypesForFeatures } from '@myelin/wire'
 import { featureFault } from './declaration-check.ts'
-import { isOffInFipsMode } from './feature-list.ts'
+import { isBuiltIn, isOffInFipsMode } from './feature-list.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
 
@@ -91,7 +91,7 @@ export class FeatureRunner implements AgentFeatures {
     // Unread mail goes to a handler as soon as there is one, and would open a feature that is half attached.
     for (const type of names) mailbox.limitHandler(type, () => false)
     for (const slot of this.#slots) await slot.attach()
-    this.#meshSlot = this.#slots.find(({ attached }) => attached.mesh !== undefined)
+    this.#meshSlot = this.#slots.find((one) => isBuiltIn(one.feature) && one.attached.mesh)
     for (const { attached } of this.#slots)
       if (attached.hides) hiding.sources.push((peer) => attached.hides?.(peer) === true)
     for (const { attached, feature } of this.#slots) {
