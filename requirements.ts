@@ -514,7 +514,7 @@ export const requirements: Readonly<Record<string, Requirement>> = {
     criterion: '< 1 KB per connection [own state, excluding kernel socket]',
     status: 'planned',
     lacks:
-      'Met by a resting bare session only. A whole agent takes about eight times as much for each peer (docs/evidence/networks.md).',
+      'Met by a resting bare session only. A whole agent takes about eight times as much for each peer (design/evidence/networks.md).',
   },
   R064: {
     document: '000',

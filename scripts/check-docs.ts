@@ -30,15 +30,15 @@ const root = resolve(import.meta.dirname, '..')
 process.chdir(root)
 
 const errorsPage = 'docs/reference/errors.md'
-const protocolPage = 'docs/reference/session-protocol.md'
+const protocolPage = 'spec/session-protocol.md'
 const settingsPage = 'docs/reference/configuration.md'
-const compliancePage = 'docs/reference/compliance.md'
+const compliancePage = 'spec/compliance.md'
 const stabilityPage = 'docs/reference/stability.md'
-const dutiesPage = 'docs/reference/duties.md'
-const dutyTestsPage = 'docs/evidence/duty-tests.md'
+const dutiesPage = 'spec/duties.md'
+const dutyTestsPage = 'design/evidence/duty-tests.md'
 const languagesPage = 'docs/reference/languages.md'
 const architecturePage = 'ARCHITECTURE.md'
-const threatPages = ['THREAT_MODEL.md', ...globSync('docs/threats/*.md')]
+const threatPages = ['THREAT_MODEL.md', ...globSync('design/threats/*.md')]
 const threatTestsPage = join('lab', 'attacks', 'threat-tests.md')
 /** These tests hold what users may have written or started themselves, which `myelin connect` has to recognise. Nothing runs it. */
 const foreignSettings = [
@@ -128,7 +128,7 @@ function* checkLinks(): Generator<string> {
   }
 }
 
-/** Pages that comments name, such as `docs/guides/mail.md#limits`. */
+/** Pages that comments name, such as `docs/guides/messages/mail.md#failures-and-dead-letters`. */
 function* checkComments(): Generator<string> {
   for (const source of globSync(
     '{packages,features,integrations,runtime,apps,lab}/*/src/**/*.ts',
@@ -256,7 +256,7 @@ function* checkThreats(): Generator<string> {
   const text = readFileSync(threatTestsPage, 'utf8')
   const untested = new Set([...model.matchAll(/^## (T\d+) /gm)].map(([, threat]) => threat))
   const threats = new Set(untested)
-  if (threats.size === 0) yield 'docs/threats has no threat that this check can find'
+  if (threats.size === 0) yield 'design/threats has no threat that this check can find'
   for (const line of text.split('\n').filter((one) => one.includes('›'))) {
     const [, threat, path = '', title = ''] = /^- (T\d+) `(\S+) › "(.+)"`$/.exec(line) ?? []
     if (!threats.has(threat)) yield `${threatTestsPage} cites a test for no threat: ${line}`

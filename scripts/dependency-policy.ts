@@ -1,4 +1,4 @@
-// The policy for what we depend on (docs/decisions/0002-dependencies.md), by the lock file.
+// The policy for what we depend on (design/decisions/0002-dependencies.md), by the lock file.
 
 import type { Lock } from '../apps/cli/src/sbom/bill-of-materials.ts'
 

@@ -1,6 +1,6 @@
 # The release run each night, and the weekly run on Sundays. No host has run this file yet.
 #
-# The secret TEST_SUITES_URL is the address of a .tar.gz with the folders of docs/evidence/test-suites.md.
+# The secret TEST_SUITES_URL is the address of a .tar.gz with the folders of design/evidence/test-suites.md.
 # Without it, the stage "tests" fails, because it accepts no skip for missing suites.
 name: nightly
 

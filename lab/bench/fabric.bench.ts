@@ -1,4 +1,4 @@
-// The fabric (docs/guides/messaging.md): mail, requests, topics, paths, bundles, groups.
+// The fabric (docs/guides/messages/messaging.md): mail, requests, topics, paths, bundles, groups.
 
 import { openDtnContests } from './fabric/dtn.ts'
 import { groupsArena } from './fabric/groups.ts'

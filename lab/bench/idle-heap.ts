@@ -1,4 +1,4 @@
-// What an idle session keeps on the heap of the side that accepted it, biggest first, for docs/evidence/performance.md:
+// What an idle session keeps on the heap of the side that accepted it, biggest first, for design/evidence/performance.md:
 // `npm run lab -- idle-heap [KIND] [SESSIONS] [LINES]`. The difference of two snapshots,
 // before and after the sessions; what the bench itself keeps for each is in it (SessionLink and its functions).
 

@@ -1,4 +1,4 @@
-// Jobs beside BullMQ and a work queue of JetStream (docs/guides/jobs.md). In all, submitter and worker are processes of
+// Jobs beside BullMQ and a work queue of JetStream (docs/guides/jobs/queues.md). In all, submitter and worker are processes of
 // their own, and a job and its result are synced to the same disk before they are confirmed. Myelin also encrypts, and
 // signs each result.
 

@@ -1,4 +1,4 @@
-// Mail of 1 KiB beside NATS JetStream (docs/guides/mail.md). Both confirm a mail when it is synced to the same disk, have
+// Mail of 1 KiB beside NATS JetStream (docs/guides/messages/mail.md). Both confirm a mail when it is synced to the same disk, have
 // the same number in flight, and hand it to a recipient in another process, which acknowledges it. Myelin also keeps
 // the mail on the sender's disk, encrypts it and signs the receipt.
 

@@ -1,4 +1,4 @@
-// The mesh (docs/concepts/mesh.md, docs/guides/libp2p.md): connections, circuits, gossip and the DHT, beside libp2p.
+// The mesh (docs/concepts/mesh.md, docs/guides/networks/transports.md#libp2p): connections, circuits, gossip and the DHT, beside libp2p.
 // And what a mesh of whole agents costs each member.
 
 import { trafficTimes } from '../sim/mesh/traffic.ts'

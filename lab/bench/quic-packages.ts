@@ -1,4 +1,4 @@
-// The QUIC packages of npm beside each other, for docs/decisions/0010-quic.md: two processes over the loopback, one
+// The QUIC packages of npm beside each other, for design/decisions/0010-quic.md: two processes over the loopback, one
 // stream each. `npm run lab -- quic-packages` prints the table; it needs openssl, and for @matrixai/quic
 // `npm install --no-save --prefix lab/bench/rivals @matrixai/quic@2.0.9`. A package that does not run says so in its row.
 // The variable MYELIN_LIBSSL names a libssl with QUIC, if Node.js and the system have none with all fixes.

@@ -1,5 +1,5 @@
 // How cost grows: with the size of messages, with the number of sessions and with the number of streams in one, for
-// docs/evidence/performance.md. Two processes over TCP; node:net in the clear has the same task where there is one.
+// design/evidence/performance.md. Two processes over TCP; node:net in the clear has the same task where there is one.
 
 import type { SessionStream } from '@myelin/session'
 import { closeParties, flood, openParty, type Party, pour, spread } from './contests.ts'

@@ -311,7 +311,7 @@ that reverts them. A new bug also needs an entry in the list.
 The last column is the time of one run on two shared cores, in seconds, including the start of
 the process. In the simulator, each scenario starts at seed 0 and may use 1,000 seeds.
 
-The simulator finds ${bySimulator} of the bugs, [misbehaving peers](../../docs/evidence/misbehaviour.md) find ${byPeers}, the [trial of jobs](../../docs/evidence/resilience.md#jobs) finds ${byTrial}, the storm ${byStorm}, and tests find ${chosen.length - bySimulator - byPeers - byTrial - byStorm}.
+The simulator finds ${bySimulator} of the bugs, [misbehaving peers](../../design/evidence/misbehaviour.md) find ${byPeers}, the [trial of jobs](../../design/evidence/resilience.md#jobs) finds ${byTrial}, the storm ${byStorm}, and tests find ${chosen.length - bySimulator - byPeers - byTrial - byStorm}.
 \`npm run lab -- planted-bugs --write\` writes this page.
 
 ${table().join('\n')}

@@ -1,5 +1,5 @@
 // What the detectors of @myelin/guard miss and what they invent, over synthetic traffic from fixed seeds: the delay until
-// an attack is noticed, and false alarms each day. The tables are in docs/evidence/measurements.md.
+// an attack is noticed, and false alarms each day. The tables are in design/evidence/measurements.md.
 //
 //   npm run lab -- detectors              14 days of each habit, 10 attacks of each kind
 //   npm run lab -- detectors --days 100   more of both

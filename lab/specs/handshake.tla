@@ -1,7 +1,7 @@
 ------------------------------- MODULE handshake -------------------------------
 (***************************************************************************)
 (* What the three messages of the session handshake prove, as in           *)
-(* packages/session/src/handshake/handshake.ts (docs/reference/session-protocol.md,          *)
+(* packages/session/src/handshake/handshake.ts (spec/session-protocol.md,          *)
 (* section 3). Alice calls Bob or Mallory once. Bob answers two calls. All *)
 (* messages pass through Mallory, who is an agent with keys of her own:    *)
 (* she can drop, repeat, redirect and change them.                         *)

@@ -129,7 +129,7 @@ test('a table from uncommitted changes, an unknown commit or no run is a fault',
 
 test('only the README and the performance page have to share one commit', () => {
   const [one, other] = [written('', run), written('', { ...run, commit: 'fedcba9876543210' })]
-  const page = 'docs/evidence/performance.md'
+  const page = 'design/evidence/performance.md'
   assert.deepEqual(faultsOf({ 'README.md': one, [page]: one + one, 'a.md': one + other }), [])
   assert.match(faultsOf({ [page]: one + other }).join(), /mix the commits 01234567, fedcba98/)
   assert.match(faultsOf({ 'README.md': one, [page]: other }).join(), /mix the commits/)

@@ -20,9 +20,13 @@ const figureOf = (bench: string, metric: string) => kept(bench, metric)[0]?.valu
 
 /** For a bound that the same code meets or misses by the processor: the manual lists the goal as not met exactly if it is not. */
 function isMetOrListed(goal: string, isMet: boolean): void {
-  const page = readFileSync(new URL('../../docs/evidence/README.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../design/evidence/README.md', import.meta.url), 'utf8')
   const advice = isMet ? 'is met: remove it from' : 'is missed: add it to'
-  assert.equal(page.includes(`| ${goal} |`), !isMet, `"${goal}" ${advice} docs/evidence/README.md`)
+  assert.equal(
+    page.includes(`| ${goal} |`),
+    !isMet,
+    `"${goal}" ${advice} design/evidence/README.md`,
+  )
 }
 
 test('an answer over TCP on one machine takes less than 100 µs, so less than 1 ms', () => {

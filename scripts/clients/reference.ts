@@ -5,17 +5,17 @@ import { type Files, fileOf, marker, pascal } from './writing.ts'
 
 const introduction = `# Methods for other languages
 
-Programs call these methods through the [SDK protocol](sdk-protocol.md#calls). Python, Go, Java and Rust have
-[typed wrappers](../guides/other-languages.md#typed-methods) for all of them.
+Programs call these methods through the [SDK protocol](../../spec/sdk-protocol.md#calls). Python, Go, Java and Rust have
+[typed wrappers](../guides/programs/other-languages.md#typed-methods) for all of them.
 
 A field in *italics* is optional. Times are in milliseconds, and an agent is named by its id or name. A method that *streams* is read with
-[\`follow\`](sdk-protocol.md#methods-that-stream). The numbers of locks, proposals, transactions, workers and runs count only on the connection that got them.
+[\`follow\`](../../spec/sdk-protocol.md#methods-that-stream). The numbers of locks, proposals, transactions, workers and runs count only on the connection that got them.
 
-A [program with limits](sdk-protocol.md#rights) can call only the methods that are marked **any**. Those marked **owner** are only for
+A [program with limits](../../spec/sdk-protocol.md#rights) can call only the methods that are marked **any**. Those marked **owner** are only for
 the program that has started the agent; at a running agent, use the command. The fields of a result of the type *object* are those that the
 command of the same name prints with \`--json\`. The methods of workers have [further rules](jobs.md#at-the-door).
 
-To read and then write in a vault, follow \`vault-transaction\`, which begins when it has [its turn](vault-values.md#transactions). Pass its number as
+To read and then write in a vault, follow \`vault-transaction\`, which begins when it has [its turn](state.md#transactions). Pass its number as
 \`transaction\` to \`vault-get\`, and finally to \`vault-commit\`. If a change is refused, the channel closes or the program ends, nothing is stored.`
 
 export function* referenceFiles(services: readonly Service[]): Files {
@@ -91,6 +91,7 @@ function typeOf(type: Type): string {
   if (type.kind === 'text' && type.words.length > 0)
     return type.words.map((word) => `\`${word}\``).join(', ')
   return (
-    { any: '[value](sdk-protocol.md#values)', flag: 'boolean' }[type.kind as string] ?? type.kind
+    { any: '[value](../../spec/sdk-protocol.md#values)', flag: 'boolean' }[type.kind as string] ??
+    type.kind
   )
 }

@@ -1,7 +1,7 @@
 // Checks that a reader can get the code that each table of figures was measured on.
 
 /** The figures that users compare with each other. Each table of these pages has the same commit. */
-const headlinePages: readonly string[] = ['README.md', 'docs/evidence/performance.md']
+const headlinePages: readonly string[] = ['README.md', 'design/evidence/performance.md']
 const originLine = /^(?:Unknown commit|No run is kept|Commits? [0-9a-f]{8}\b)[^,.\n]*/gm
 const commitId = /\b[0-9a-f]{8}\b/g
 

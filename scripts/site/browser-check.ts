@@ -8,7 +8,7 @@ import { searchTerms } from '../docs/search-terms.ts'
 const widths = { wide: 1440, phone: 360 } as const
 const looks = {
   front: '/',
-  guide: '/docs/guides/consensus-clusters.html',
+  guide: '/docs/guides/state/consensus-clusters.html',
   api: '/docs/reference/api/myelin.html#createagent',
   diagram: '/ARCHITECTURE.html',
 } as const

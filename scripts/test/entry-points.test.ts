@@ -20,7 +20,10 @@ test('a list names each export and holds no code', () => {
 test('the names that guides import are listed by entry point, the most used first', () => {
   const pages = new Map([
     ['README.md', "import { a as x, type B } from 'myelin'\nimport { c } from 'myelin/wire'"],
-    ['docs/guides/mail.md', "import type {\n  B,\n} from 'myelin'\nimport { d } from 'ws'"],
+    [
+      'docs/guides/messages/mail.md',
+      "import type {\n  B,\n} from 'myelin'\nimport { d } from 'ws'",
+    ],
     ['packages/base/README.md', "import { e } from 'myelin'"],
   ])
   assert.deepEqual(Object.fromEntries(guideNames(pages)), {

@@ -58,7 +58,7 @@ test('a test is concerned by the files that it reads, however it comes to their 
     ['plugins/claude/skills/myelin/SKILL.md', 'features/assistants/test/connect.test.ts'],
     ['THREAT_MODEL.md', 'apps/cli/test/threat-model.test.ts'],
     ['packages/session/test/freshness.test.ts', 'apps/cli/test/threat-model.test.ts'],
-    ['docs/evidence/performance.md', 'lab/test/measured-commits.e2e.test.ts'],
+    ['design/evidence/performance.md', 'lab/test/measured-commits.e2e.test.ts'],
     ['packages/base/test/stores.test.ts', 'apps/cli/test/coverage.e2e.test.ts'],
     ['scripts/bundle-page.ts', 'features/dashboard/test/page-routes.e2e.test.ts'],
     ['lab/sim/main.ts', 'jobs-sample'],

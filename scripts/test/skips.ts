@@ -37,7 +37,7 @@ export function* skipLines(reasons: readonly string[]): Generator<string> {
   if (suites.length === 0) return
   const names = [...new Set(suites)].sort()
   const shown = names.slice(0, namedSuitesMax).concat(names.length > namedSuitesMax ? ['…'] : [])
-  yield `skipped ${suites.length}: third-party test suites are missing (${shown.join(', ')}); see docs/evidence/test-suites.md`
+  yield `skipped ${suites.length}: third-party test suites are missing (${shown.join(', ')}); see design/evidence/test-suites.md`
 }
 
 /** A line for each skip that is not accepted. */

@@ -10,7 +10,7 @@ test('one line counts the tests that lack their suites', () => {
     [...skipLines([...reasons, 'no teapot'])],
     [
       'skipped 1: no teapot',
-      'skipped 5: third-party test suites are missing (absent/a, absent/b, absent/c, …); see docs/evidence/test-suites.md',
+      'skipped 5: third-party test suites are missing (absent/a, absent/b, absent/c, …); see design/evidence/test-suites.md',
     ],
   )
   assert.deepEqual([...skipLines([])], [])
@@ -29,7 +29,7 @@ test('the page of test suites has a row for each folder that a test names', () =
     .filter((text) => text.includes('sharedPath('))
     .flatMap((text) => text.match(/(?<=['`])(?:vectors|data)\/[\w-]+/g) ?? [])
   assert.ok(named.includes('vectors/wycheproof'))
-  const page = readFileSync('docs/evidence/test-suites.md', 'utf8')
+  const page = readFileSync('design/evidence/test-suites.md', 'utf8')
   assert.deepEqual(
     named.filter((folder) => !page.includes(`| \`${folder}\` |`)),
     [],

@@ -1,4 +1,4 @@
-/* Talks to an agent through the door (docs/reference/sdk-protocol.md). myelin.h describes the functions.
+/* Talks to an agent through the door (spec/sdk-protocol.md). myelin.h describes the functions.
  *
  * Frames that arrive wait in the queue of their channel or stream, which its credit bounds. They are only
  * read from there by functions that wait, so nothing here needs a thread or a lock. */

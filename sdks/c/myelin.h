@@ -15,7 +15,7 @@
 extern "C" {
 #endif
 
-/* Operations of the protocol, which docs/reference/sdk-protocol.md specifies. */
+/* Operations of the protocol, which spec/sdk-protocol.md specifies. */
 enum {
   MYELIN_ANSWER = 2,
   MYELIN_MESSAGE = 6,

@@ -1,4 +1,4 @@
-/* Jobs for programs in C: durable work that streams its output and can be cancelled (docs/guides/jobs.md).
+/* Jobs for programs in C: durable work that streams its output and can be cancelled (docs/guides/jobs/queues.md).
  * Add myelin_jobs.c to your program, beside myelin.c.
  *
  * Inputs, parts, checkpoints and results are JSON texts. Options are a JSON object or NULL; docs/reference/jobs.md

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// The operations of the protocol that docs/reference/sdk-protocol.md specifies.
+// The operations of the protocol that spec/sdk-protocol.md specifies.
 const (
 	opHello     = 1
 	opAnswer    = 2

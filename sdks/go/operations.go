@@ -91,7 +91,7 @@ func (a *Agent) Join(ctx context.Context, token string) error {
 	return err
 }
 
-// Call calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md
+// Call calls a method of the agent, such as status, peers or vault-get; spec/sdk-protocol.md
 // lists them. Parameters and result are JSON values, and both may be nil.
 func (a *Agent) Call(ctx context.Context, method string, parameters, result any) error {
 	c, err := a.reach(ctx)

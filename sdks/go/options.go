@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// Option changes how an operation works. docs/reference/sdk-protocol.md lists the options of each operation; the
+// Option changes how an operation works. spec/sdk-protocol.md lists the options of each operation; the
 // agent refuses those that it does not know.
 type Option struct {
 	name  string
 	value any
 }
 
-// With is any option by its name in docs/reference/sdk-protocol.md.
+// With is any option by its name in spec/sdk-protocol.md.
 func With(name string, value any) Option { return Option{name, value} }
 
 // Timeout limits how long a request waits for its answer.

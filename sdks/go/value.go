@@ -1,6 +1,6 @@
 package myelin
 
-// How values cross the door (docs/reference/values.md). They follow encoding/json, apart from what that
+// How values cross the door (docs/reference/messages.md#values). They follow encoding/json, apart from what that
 // would change.
 
 import (

@@ -10,7 +10,7 @@ import type { Machine } from '@myelin/fixtures/networks/namespaces'
 import { eventually, patientMs } from '@myelin/testkit'
 
 export const guide: string = readFileSync(
-  new URL('../../../docs/guides/company-networks.md', import.meta.url),
+  new URL('../../../docs/guides/networks/company-networks.md', import.meta.url),
   'utf8',
 )
 

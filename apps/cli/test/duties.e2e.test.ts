@@ -1,4 +1,4 @@
-// Holds every feature to its duties, between real daemons (docs/reference/duties.md).
+// Holds every feature to its duties, between real daemons (spec/duties.md).
 
 import { suite, test } from 'node:test'
 import { openScene } from '@myelin/fixtures/duties/stage'

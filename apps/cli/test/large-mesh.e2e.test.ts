@@ -1,4 +1,4 @@
-// The recipe of docs/guides/large-meshes.md with the command, over TCP.
+// The recipe of docs/guides/networks/large-meshes.md with the command, over TCP.
 
 import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'

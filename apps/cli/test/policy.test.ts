@@ -1,4 +1,4 @@
-// The policy commands, with the file that docs/guides/permissions.md shows.
+// The policy commands, with the file that docs/guides/access/permissions.md shows.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { runCli } from '../src/cli.ts'
 const folder = mkdtempSync(join(tmpdir(), 'myelin-policy-'))
 after(() => rmSync(folder, { recursive: true }))
 const page = readFileSync(
-  resolve(import.meta.dirname, '../../../docs/guides/permissions.md'),
+  resolve(import.meta.dirname, '../../../docs/guides/access/permissions.md'),
   'utf8',
 )
 const file = join(folder, 'policy.toml')

@@ -9,7 +9,9 @@ import { verifies } from '@myelin/testkit'
 
 const root = resolve(import.meta.dirname, '../../..')
 const read = (path: string): string => readFileSync(resolve(root, path), 'utf8')
-const model = globSync(['THREAT_MODEL.md', 'docs/threats/*.md'], { cwd: root }).map(read).join('\n')
+const model = globSync(['THREAT_MODEL.md', 'design/threats/*.md'], { cwd: root })
+  .map(read)
+  .join('\n')
 const evidence = read('lab/attacks/threat-tests.md')
 
 test('each threat has tests that stand for it, and each of them is in the tree', () => {

@@ -1,4 +1,4 @@
-// A2A in the suite of duties (docs/reference/duties.md).
+// A2A in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// A2A in the link matrix (docs/evidence/networks.md#link-matrix).
+// A2A in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { serveA2a } from '@myelin/a2a'

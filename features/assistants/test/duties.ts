@@ -1,4 +1,4 @@
-// Assistants in the suite of duties (docs/reference/duties.md).
+// Assistants in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

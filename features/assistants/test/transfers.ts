@@ -1,4 +1,4 @@
-// Letters in the link matrix (docs/evidence/networks.md#link-matrix).
+// Letters in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { randomText } from '@myelin/fixtures/transfers/payload'

@@ -1,4 +1,4 @@
-// Bridges in the link matrix (docs/evidence/networks.md#link-matrix).
+// Bridges in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { Crossing, httpBridge } from '@myelin/bridges'

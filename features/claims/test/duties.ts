@@ -1,4 +1,4 @@
-// Claims in the suite of duties (docs/reference/duties.md).
+// Claims in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { copyFileSync } from 'node:fs'

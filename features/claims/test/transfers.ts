@@ -1,4 +1,4 @@
-// Claims in the link matrix (docs/evidence/networks.md#link-matrix).
+// Claims in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { beside, byStream } from '@myelin/fixtures/transfers/payload'

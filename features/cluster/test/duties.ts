@@ -1,4 +1,4 @@
-// Clusters in the suite of duties (docs/reference/duties.md).
+// Clusters in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { utf8Encode } from '@myelin/base'

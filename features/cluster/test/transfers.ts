@@ -1,4 +1,4 @@
-// Clusters in the link matrix (docs/evidence/networks.md#link-matrix).
+// Clusters in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { beside, byStream, noise, split } from '@myelin/fixtures/transfers/payload'

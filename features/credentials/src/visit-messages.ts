@@ -1,4 +1,4 @@
-// The two requests with which a visit begins, in a session of its own (docs/reference/session-protocol.md):
+// The two requests with which a visit begins, in a session of its own (spec/session-protocol.md):
 //
 //   visit-terms   empty; the answer is day(u32) · accepted capabilities(1) · SHA-256 of header and key(32)
 //   visit-proof   shown capabilities(1) · proof; the answer is empty

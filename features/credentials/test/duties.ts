@@ -1,4 +1,4 @@
-// Anonymous credentials in the suite of duties (docs/reference/duties.md). Ann and bob visit dia.
+// Anonymous credentials in the suite of duties (spec/duties.md). Ann and bob visit dia.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

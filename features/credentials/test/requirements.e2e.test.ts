@@ -1,4 +1,4 @@
-// The table of anonymous visitors in docs/reference/access-by-path.md.
+// The table of anonymous visitors in spec/access-by-path.md.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// Anonymous visits in the link matrix (docs/evidence/networks.md#link-matrix).
+// Anonymous visits in the link matrix (design/evidence/networks.md#link-matrix).
 
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'
 

@@ -1,4 +1,4 @@
-// Dark domains in the link matrix (docs/evidence/networks.md#link-matrix).
+// Dark domains in the link matrix (design/evidence/networks.md#link-matrix).
 
 import { noise, type Receive } from '@myelin/fixtures/transfers/payload'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

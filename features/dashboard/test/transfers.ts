@@ -1,4 +1,4 @@
-// The dashboard in the link matrix (docs/evidence/networks.md#link-matrix).
+// The dashboard in the link matrix (design/evidence/networks.md#link-matrix).
 
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'
 

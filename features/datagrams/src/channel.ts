@@ -1,4 +1,4 @@
-// A channel of encrypted datagrams between two agents (docs/reference/session-protocol.md §12). The keys come from
+// A channel of encrypted datagrams between two agents (spec/session-protocol.md §12). The keys come from
 // the session and from fresh salts of both sides, so they serve this channel only. The channel ends
 // with the session.
 //

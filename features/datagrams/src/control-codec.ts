@@ -1,5 +1,5 @@
 // The messages of the type `datagram-control`, with which two agents agree on datagrams in their
-// session (docs/reference/session-protocol.md §12). `open` and `join` are requests, answered by `accept` and
+// session (spec/session-protocol.md §12). `open` and `join` are requests, answered by `accept` and
 // `welcome`; the others have no answer. The decoder takes untrusted bytes, returns faults and never
 // throws. Byte fields are views.
 

@@ -1,4 +1,4 @@
-// The frames on datagram sockets (docs/reference/session-protocol.md §12). The unencrypted part names the channel or
+// The frames on datagram sockets (spec/session-protocol.md §12). The unencrypted part names the channel or
 // group:
 //
 //   13 ‖ channel(8) ‖ sealed datagram        one to one; the id is the receiver's

@@ -1,4 +1,4 @@
-// One member's side of a multicast group (docs/reference/session-protocol.md §12). A datagram is encrypted once for
+// One member's side of a multicast group (spec/session-protocol.md §12). A datagram is encrypted once for
 // all receivers. The owner distributes one secret for each generation, and gives every sending
 // member a number that is unique under that secret. So no key and counter are used twice, even
 // after restarts.

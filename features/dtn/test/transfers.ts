@@ -1,4 +1,4 @@
-// Bundles in the link matrix (docs/evidence/networks.md#link-matrix).
+// Bundles in the link matrix (design/evidence/networks.md#link-matrix).
 
 import type { Scene } from '@myelin/fixtures/transfers/scene'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

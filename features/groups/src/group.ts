@@ -246,7 +246,7 @@ export class Group {
     return await this.send(alertType, encodeAlert({ level, text }))
   }
 
-  /** Reads the messages of other members. Each waits in the store until you end it (docs/guides/readers.md). */
+  /** Reads the messages of other members. Each waits in the store until you end it (docs/reference/messages.md#readers). */
   inbox(options: QueueReaderOptions = {}): MessageReader<TakenGroupMessage> {
     checkOptions('group.inbox', options, queueReaderRules)
     return this.#inbox.reader(options)

@@ -1,4 +1,4 @@
-// Groups in the suite of duties (docs/reference/duties.md).
+// Groups in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

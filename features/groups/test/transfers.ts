@@ -1,4 +1,4 @@
-// Groups in the link matrix (docs/evidence/networks.md#link-matrix).
+// Groups in the link matrix (design/evidence/networks.md#link-matrix).
 
 import { split } from '@myelin/fixtures/transfers/payload'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

@@ -1,4 +1,4 @@
-// HTTPS camouflage in the suite of duties (docs/reference/duties.md).
+// HTTPS camouflage in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'

@@ -1,4 +1,4 @@
-// The vectors that docs/reference/session-protocol.md publishes for HTX. They were computed with the package cryptography for Python.
+// The vectors that spec/session-protocol.md publishes for HTX. They were computed with the package cryptography for Python.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

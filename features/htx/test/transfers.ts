@@ -1,4 +1,4 @@
-// HTTPS camouflage in the link matrix (docs/evidence/networks.md#link-matrix).
+// HTTPS camouflage in the link matrix (design/evidence/networks.md#link-matrix).
 
 import { byStream } from '@myelin/fixtures/transfers/payload'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

@@ -1,4 +1,4 @@
-// Reaches a server in an anonymous visit (docs/guides/anonymous-credentials.md), and in no other way.
+// Reaches a server in an anonymous visit (docs/guides/hiding/anonymous-credentials.md), and in no other way.
 
 import { Mutex, withDeadline } from '@myelin/base'
 import { systemClock } from '@myelin/base/system'

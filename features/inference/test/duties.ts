@@ -1,4 +1,4 @@
-// Encrypted inference in the suite of duties (docs/reference/duties.md).
+// Encrypted inference in the suite of duties (spec/duties.md).
 
 import { type Use, withoutDuties } from '@myelin/fixtures/duties'
 

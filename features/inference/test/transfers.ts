@@ -1,4 +1,4 @@
-// Encrypted inference in the link matrix (docs/evidence/networks.md#link-matrix).
+// Encrypted inference in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

@@ -30,7 +30,7 @@ type StepResult<Given> = Given extends
   ? Result
   : Given
 
-/** The steps and waits of a job (docs/guides/workflows.md). Each needs a name that is unique in its job. */
+/** The steps and waits of a job (docs/guides/jobs/workflows.md). Each needs a name that is unique in its job. */
 export interface JobSteps {
   /**
    * Runs `work`, stores its result and returns the stored copy. Later runs of the handler get that

@@ -1,4 +1,4 @@
-/** Durable job queues. Programs use them as `agent.jobs` (docs/guides/jobs.md). */
+/** Durable job queues. Programs use them as `agent.jobs` (docs/guides/jobs/queues.md). */
 
 export type { JobState, JobStatus, QueueStatus } from './backend.ts'
 export type { JobErrorCode } from './errors.ts'

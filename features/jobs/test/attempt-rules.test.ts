@@ -1,4 +1,4 @@
-// The numbers of docs/reference/job-attempts.md, and the isolation of jobs in a worker.
+// The numbers of docs/reference/jobs.md#attempts-of-a-job, and the isolation of jobs in a worker.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// Jobs in the suite of duties (docs/reference/duties.md).
+// Jobs in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { type Machine, type Use, until } from '@myelin/fixtures/duties'

@@ -1,5 +1,5 @@
-// The protocol for steps over the bare socket, with nothing but what docs/reference/sdk-protocol.md
-// and docs/reference/sdk-steps.md say.
+// The protocol for steps over the bare socket, with nothing but what spec/sdk-protocol.md
+// and spec/sdk-steps.md say.
 
 import assert from 'node:assert/strict'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { workerMethods } from '../src/feature/worker-protocol.ts'
 
-const page = readFileSync(new URL('../../../docs/reference/sdk-steps.md', import.meta.url), 'utf8')
+const page = readFileSync(new URL('../../../spec/sdk-steps.md', import.meta.url), 'utf8')
 const ops = { hello: 1, message: 6, call: 17, follow: 18 }
 
 type Fields = Record<string, unknown>

@@ -1,4 +1,4 @@
-// Trainings in the suite of duties (docs/reference/duties.md).
+// Trainings in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'

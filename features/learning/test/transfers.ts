@@ -1,4 +1,4 @@
-// Trainings in the link matrix (docs/evidence/networks.md#link-matrix).
+// Trainings in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

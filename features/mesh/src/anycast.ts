@@ -1,4 +1,4 @@
-// A request to one subscriber of a topic (docs/guides/anycast.md). `Turns` chooses among the
+// A request to one subscriber of a topic (docs/guides/messages/anycast.md). `Turns` chooses among the
 // subscribers, and `Failover` decides when another one may be asked.
 
 import { type Clock, checkedVerdict, type Random, withDeadline } from '@myelin/base'

@@ -1,4 +1,4 @@
-// Numbers the publications of the mesh (docs/reference/session-protocol.md §15). The numbers are the id of
+// Numbers the publications of the mesh (spec/session-protocol.md §15). The numbers are the id of
 // the signed envelope, which is random for agents before 0.4.0, and which those pass on unread.
 //
 //   id        mark(4) ‖ run(u32) ‖ count(u32) ‖ number(u32)

@@ -1,4 +1,4 @@
-// The mesh in the link matrix (docs/evidence/networks.md#link-matrix).
+// The mesh in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { byStream, split } from '@myelin/fixtures/transfers/payload'

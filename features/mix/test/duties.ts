@@ -1,4 +1,4 @@
-// Mixes in the suite of duties (docs/reference/duties.md).
+// Mixes in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { encoded, type Machine, type Scene, type Use, until } from '@myelin/fixtures/duties'

@@ -1,4 +1,4 @@
-// Mixes in the link matrix (docs/evidence/networks.md#link-matrix).
+// Mixes in the link matrix (design/evidence/networks.md#link-matrix).
 
 import { noise, split } from '@myelin/fixtures/transfers/payload'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

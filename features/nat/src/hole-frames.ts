@@ -1,4 +1,4 @@
-// What travels in the encrypted packets of hole punching (docs/reference/session-protocol.md §25): one frame each.
+// What travels in the encrypted packets of hole punching (spec/session-protocol.md §25): one frame each.
 //
 //   1 probe         nonce(16)       is answered with an echo, and at first with a counterprobe
 //   2 counterprobe  nonce(16)       is answered with an echo

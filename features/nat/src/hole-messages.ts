@@ -1,4 +1,4 @@
-// The requests with which agents prepare hole punching in their sessions (docs/reference/session-protocol.md §25).
+// The requests with which agents prepare hole punching in their sessions (spec/session-protocol.md §25).
 
 import { whole } from '@myelin/base/check'
 import { checks, type MessageType, schemaType } from '@myelin/wire'

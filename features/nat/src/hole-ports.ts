@@ -2,7 +2,7 @@
 // is used, so one open port of a firewall serves everything. The packets are told apart by their
 // first byte, and find their receiver by an id:
 //
-//   14 · id(8) · encrypted datagram (docs/reference/session-protocol.md §12)
+//   14 · id(8) · encrypted datagram (spec/session-protocol.md §12)
 
 import { latin1Decode } from '@myelin/base'
 import { FabricError, type Family, ipEndpointOf, wildcards } from '@myelin/connections'

@@ -1,5 +1,5 @@
 // Replaces sessions that lead through other agents with direct ones, by punching holes through the
-// routers of both sides (docs/guides/nat-traversal.md). The side that has dialled makes an offer in the session, the
+// routers of both sides (docs/guides/networks/nat-traversal.md). The side that has dialled makes an offer in the session, the
 // other answers with its own, and both probe. The session then moves without losing a message.
 
 import { hasReason, type Logger, RecentMap, type Timer, TokenBucket } from '@myelin/base'
@@ -43,7 +43,7 @@ export type PunchOutcome =
   | { readonly isOpen: true; readonly way: PunchWay; readonly tookMs: number }
   | { readonly isOpen: false; readonly reason: string }
 
-/** What an agent knows about the routers between it and its peers (docs/guides/nat-traversal.md). */
+/** What an agent knows about the routers between it and its peers (docs/guides/networks/nat-traversal.md). */
 export interface AgentNat {
   /** Asks directly connected agents how this one looks from outside. The answer is kept for a minute. */
   report(): Promise<NatReport>

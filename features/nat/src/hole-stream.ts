@@ -1,5 +1,5 @@
 // A reliable byte stream through a hole, on which a session runs. It needs nothing but UDP, so it
-// works on every system and without QUIC (docs/decisions/0028-hole-punching.md).
+// works on every system and without QUIC (design/decisions/0028-hole-punching.md).
 
 import type { Clock, Timer } from '@myelin/base'
 import { holeTransportName } from '@myelin/connections'

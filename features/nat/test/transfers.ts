@@ -1,4 +1,4 @@
-// NAT traversal in the link matrix (docs/evidence/networks.md#link-matrix).
+// NAT traversal in the link matrix (design/evidence/networks.md#link-matrix).
 
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'
 

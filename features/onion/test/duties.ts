@@ -1,4 +1,4 @@
-// Onion routes in the suite of duties (docs/reference/duties.md).
+// Onion routes in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { utf8Encode } from '@myelin/base'

@@ -1,4 +1,4 @@
-// A committed model in the suite of duties (docs/reference/duties.md).
+// A committed model in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Shares in the suite of duties (docs/reference/duties.md).
+// Shares in the suite of duties (spec/duties.md).
 
 import { type Use, withoutDuties } from '@myelin/fixtures/duties'
 

@@ -1,4 +1,4 @@
-// Shares in the link matrix (docs/evidence/networks.md#link-matrix).
+// Shares in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// A member's part in a change of the members (docs/decisions/0036-changing-members.md):
+// A member's part in a change of the members (design/decisions/0036-changing-members.md):
 //
 //   receive   it fetches subshares from each dealer, and stores its new shares beside the old ones
 //   settle    it replaces the old ones, once a new threshold of members has the same new sharing

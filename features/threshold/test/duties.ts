@@ -1,4 +1,4 @@
-// Members of an authority in the suite of duties (docs/reference/duties.md). A word is a revocation.
+// Members of an authority in the suite of duties (spec/duties.md). A word is a revocation.
 
 import assert from 'node:assert/strict'
 import {

@@ -1,4 +1,4 @@
-// The threshold authority in the link matrix (docs/evidence/networks.md#link-matrix).
+// The threshold authority in the link matrix (design/evidence/networks.md#link-matrix).
 
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'
 

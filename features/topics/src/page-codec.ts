@@ -1,4 +1,4 @@
-// The question of a reader to a publisher, and its answer (docs/reference/session-protocol.md §15).
+// The question of a reader to a publisher, and its answer (spec/session-protocol.md §15).
 //
 //   question  version(1) ‖ start(u8) ‖ may wait(u8) ‖ cursor(u53) ‖ time(u53) ‖ topic(u16 n, n)
 //   answer    version(1) ‖ state(u8) ‖ cursor(u53) ‖ time(u53) ‖ items

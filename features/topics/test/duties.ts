@@ -1,4 +1,4 @@
-// Retained topics in the suite of duties (docs/reference/duties.md).
+// Retained topics in the suite of duties (spec/duties.md).
 
 import type { Machine, Use } from '@myelin/fixtures/duties'
 import { createAgentForTask } from '@myelin/node'

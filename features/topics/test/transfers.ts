@@ -1,4 +1,4 @@
-// Retained topics in the link matrix (docs/evidence/networks.md#link-matrix).
+// Retained topics in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { split } from '@myelin/fixtures/transfers/payload'

@@ -1,4 +1,4 @@
-// Vaults in the suite of duties (docs/reference/duties.md).
+// Vaults in the suite of duties (spec/duties.md).
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// Vaults in the link matrix (docs/evidence/networks.md#link-matrix).
+// Vaults in the link matrix (design/evidence/networks.md#link-matrix).
 
 import { split } from '@myelin/fixtures/transfers/payload'
 import type { Transfers } from '@myelin/fixtures/transfers/transfer'

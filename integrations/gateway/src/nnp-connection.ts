@@ -1,4 +1,4 @@
-// One connection of the neural network protocol (docs/reference/neural-network-protocol.md), over a TLS stream whose peer showed
+// One connection of the neural network protocol (spec/neural-network-protocol.md), over a TLS stream whose peer showed
 // a certificate. The side that dialled introduces itself, and the other side accepts or refuses it.
 // Then both send data of layers, heartbeats and errors, until one side disconnects.
 //

@@ -1,4 +1,4 @@
-// The bound on what an attack can make the daemon hold (docs/reference/memory-limits.md): from the limits, and from what one thing
+// The bound on what an attack can make the daemon hold (spec/memory-bounds.md): from the limits, and from what one thing
 // of each kind costs beside its bytes. The costs were measured with lab/attacks/hostile/main.ts and rounded up.
 
 import { messageCreditBytes } from '@myelin/wire'

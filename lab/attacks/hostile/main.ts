@@ -1,6 +1,6 @@
 // Hostile load against a real process (R067): a daemon with the default limits, an attacker and two honest peers,
 // each in a process of its own, on the loopback. One row for each attack: what it cost the daemon in memory, what
-// became of the connections, and what the honest peers noticed. docs/evidence/attacks.md says what the numbers mean.
+// became of the connections, and what the honest peers noticed. design/evidence/attacks.md says what the numbers mean.
 //
 //   npm run lab -- hostile
 //     --connections N   connections of each attack on the door, 10,000 by default

@@ -1,5 +1,5 @@
 // What a mesh costs each of its members, measured with whole agents over TCP at several sizes and for
-// each view. The full view stands beside the simulator. The method is in docs/evidence/measurements.md.
+// each view. The full view stands beside the simulator. The method is in design/evidence/measurements.md.
 
 import { skipWithoutNamespaces } from '@myelin/fixtures/networks/namespaces'
 import { type SessionCosts, sessionCosts } from '../../sim/mesh/session-costs.ts'

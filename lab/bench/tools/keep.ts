@@ -5,7 +5,7 @@
 //     --rounds N      turns of each contender, 5 by default
 //     --only TEXT     contests with this text in their title; the other rows stay, with their own commit
 //     --size N        keys in the store, for benches of large ones
-//   npm run lab -- bench-keep --performance     all that docs/evidence/performance.md and the README show
+//   npm run lab -- bench-keep --performance     all that design/evidence/performance.md and the README show
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'

@@ -73,7 +73,7 @@ function checkBundle(bytes: Uint8Array): Verdict {
     if (standard === undefined) return failed(`refused: ${decoded.fault}`)
     return all(
       checkBundle(standard),
-      skipped('its blocks break RFC 9171 §4.1 or §4.3.2, see docs/reference/bundle-formats.md'),
+      skipped('its blocks break RFC 9171 §4.1 or §4.3.2, see spec/bundle-formats.md'),
     )
   }
   const extensions = readExtensions(decoded.value)

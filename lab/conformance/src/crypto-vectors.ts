@@ -19,7 +19,7 @@ export function skipped(reason: string): Verdict {
 
 /** For primitives and parameters that the product does not offer, as the page says. */
 export function notOffered(what: string): Verdict {
-  return skipped(`not offered, see docs/reference/algorithms.md: ${what}`)
+  return skipped(`not offered, see spec/algorithms.md: ${what}`)
 }
 
 export function readJson<Shape>(path: string): Shape {

@@ -12,10 +12,11 @@ import type { CaseOutcome, Suite } from './suite.ts'
 /** Settings of etcd that Myelin does not have, with the reason. */
 const missingSettings: Readonly<Record<string, string>> = {
   'disable-conf-change-validation':
-    'leaders always check changes of members: without that, two majorities could decide separately, see docs/decisions/0029-raft.md',
+    'leaders always check changes of members: without that, two majorities could decide separately, see design/decisions/0029-raft.md',
 }
 
-const stayingLeader = 'a leader that is removed always steps down, see docs/decisions/0029-raft.md'
+const stayingLeader =
+  'a leader that is removed always steps down, see design/decisions/0029-raft.md'
 
 /** Where the output may differ: what is replaced on both sides before they are compared, and why that is equivalent. */
 const equivalents: readonly (readonly [RegExp, string, string])[] = [

@@ -73,7 +73,7 @@ function check(testcase: Testcase, suffixes: ServerNameOptions): Verdict {
   const needsList = testcase.features.includes('pedantic-public-suffix-wildcard')
   if (fault === undefined && needsList && suffixes.isPublicSuffix === undefined)
     return skipped(
-      `no list of public suffixes in ${publicSuffixesPath}, see docs/reference/certificate-rules.md`,
+      `no list of public suffixes in ${publicSuffixesPath}, see spec/certificate-rules.md`,
     )
   const isExpected = (fault === undefined) === (testcase.expected_result === 'SUCCESS')
   return (

@@ -110,12 +110,12 @@ test('Wycheproof: 3,983 cases run, none fails, and every skip has its reason', {
   assert.deepEqual(
     countBy(skips(outcomes), ({ file, reason }) => `${file}: ${reason}`),
     {
-      'aes_gcm_test.json: not offered, see docs/reference/algorithms.md: AES with other keys than those of 256 bits': 143,
-      'aes_gcm_test.json: not offered, see docs/reference/algorithms.md: other nonces than those of 96 bits': 23,
-      'aes_gcm_siv_test.json: not offered, see docs/reference/algorithms.md: AES with other keys than those of 256 bits': 66,
-      'mlkem_768_encaps_test.json: not offered, see docs/reference/algorithms.md: ML-KEM with a prescribed message': 89,
-      'mldsa_87_sign_seed_test.json: not offered, see docs/reference/algorithms.md: deterministic signatures of ML-DSA': 49,
-      'mldsa_87_sign_seed_test.json: not offered, see docs/reference/algorithms.md: ML-DSA over a prepared mu': 12,
+      'aes_gcm_test.json: not offered, see spec/algorithms.md: AES with other keys than those of 256 bits': 143,
+      'aes_gcm_test.json: not offered, see spec/algorithms.md: other nonces than those of 96 bits': 23,
+      'aes_gcm_siv_test.json: not offered, see spec/algorithms.md: AES with other keys than those of 256 bits': 66,
+      'mlkem_768_encaps_test.json: not offered, see spec/algorithms.md: ML-KEM with a prescribed message': 89,
+      'mldsa_87_sign_seed_test.json: not offered, see spec/algorithms.md: deterministic signatures of ML-DSA': 49,
+      'mldsa_87_sign_seed_test.json: not offered, see spec/algorithms.md: ML-DSA over a prepared mu': 12,
     },
   )
 })

@@ -1,4 +1,4 @@
-// The daily troubles of a queue, and what must come of each (docs/reference/job-attempts.md).
+// The daily troubles of a queue, and what must come of each (docs/reference/jobs.md#attempts-of-a-job).
 
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,4 +1,4 @@
-// The guarantees of jobs (docs/guides/jobs.md), checked against the logs of a whole trial.
+// The guarantees of jobs (docs/guides/jobs/queues.md), checked against the logs of a whole trial.
 
 import { isDeepStrictEqual } from 'node:util'
 import { hexDecode } from '@myelin/base'

@@ -1,5 +1,5 @@
 // Kills workers, submitters and the keeper or broker of a queue while jobs run, and freezes workers beyond their lease. Fails unless
-// each confirmed job ends once, no stale attempt makes a result, and readers get each part once (docs/evidence/resilience.md).
+// each confirmed job ends once, no stale attempt makes a result, and readers get each part once (design/evidence/resilience.md).
 //
 //   npm run lab -- jobs --store redis
 //     --store NAME   sqlite: each submitter keeps its queue; sqlite-at: a third agent does; redis; nats. By default all, in turn

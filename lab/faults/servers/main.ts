@@ -6,7 +6,7 @@
 //     --trouble NAME   killed, frozen, refusing, full, slow, empty or renewed
 //     --at-once N      cells at the same time; 4 by default
 //     --keep           keep the logs of the cells that pass, too
-//     --write          put the table into docs/evidence/servers.md
+//     --write          put the table into design/evidence/servers.md
 //
 // It needs Linux, with ip and unshare, and the servers from: npm run install:servers -- --collector
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Verdict } from './judge.ts'
 import type { Row, TroubleName } from './row.ts'
 
-const page = join(import.meta.dirname, '../../../docs/evidence/servers.md')
+const page = join(import.meta.dirname, '../../../design/evidence/servers.md')
 
 export interface Played extends Verdict {
   readonly row: Row

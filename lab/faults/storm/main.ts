@@ -1,7 +1,7 @@
 // An hour of bad days. Five agents use every feature with a store, while they, their relay, a broker and a certificate authority
 // are killed, stand still, run out of disk and have clocks that jump. An operator upgrades them from the released version, backs
 // them up, restores lost machines, and removes and replaces others. Afterwards nothing that was confirmed is lost, nobody honest
-// counts as a liar, nobody who was removed has heard anything new, and memory is flat (docs/evidence/resilience.md).
+// counts as a liar, nobody who was removed has heard anything new, and memory is flat (design/evidence/resilience.md).
 //
 //   npm run lab -- storm --minutes 30
 //     --minutes N     2 by default

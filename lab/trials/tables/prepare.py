@@ -1,6 +1,6 @@
 """Splits public tables into three uneven sites, and prints what scikit-learn reaches on all rows.
 
-Run as: prepare.py FOLDER SPLITS [NAME...]. docs/evidence/learning.md credits the tables.
+Run as: prepare.py FOLDER SPLITS [NAME...]. design/evidence/learning.md credits the tables.
 """
 
 import json

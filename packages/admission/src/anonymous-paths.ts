@@ -1,5 +1,5 @@
 // Requests through mixes and the callers of a dark domain are anonymous, so what the agent requires of
-// its peers cannot apply to them (docs/reference/access-by-path.md#anonymous-paths).
+// its peers cannot apply to them (spec/access-by-path.md#anonymous-paths).
 
 import type { Logger } from '@myelin/base'
 import type { CoreConfiguration } from '@myelin/config'

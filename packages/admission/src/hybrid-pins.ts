@@ -1,4 +1,4 @@
-// Remembers the ML-DSA key of each admitted agent that has shown a hybrid record (docs/operations/key-storage.md).
+// Remembers the ML-DSA key of each admitted agent that has shown a hybrid record (docs/guides/access/key-storage.md).
 // An agent id names only the Ed25519 key, so without this, a forger who has broken that key would
 // simply leave the second signature out.
 

@@ -1,4 +1,4 @@
-// Judges every peer in the same way (docs/guides/permissions.md): whether it gets a session, whether
+// Judges every peer in the same way (docs/guides/access/permissions.md): whether it gets a session, whether
 // messages that others bring from it count, and whether it may stay. All callers use `authorizePeer` of
 // guard. This file gathers the facts for it.
 

@@ -1,6 +1,6 @@
 // Refuses a second running agent with the key of a peer, as after a machine was cloned with its home.
 // Each would get only some of the messages. A restart is no such case: the session of the earlier run
-// answers no ping (docs/reference/session-protocol.md §3.8).
+// answers no ping (spec/session-protocol.md §3.8).
 
 import { type Clock, type Logger, redactAddresses } from '@myelin/base'
 import type { Fabric } from '@myelin/fabric'

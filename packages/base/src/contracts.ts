@@ -1,5 +1,5 @@
 // Contracts: the schemas for the input and the output of a message type or a queue
-// (docs/guides/contracts.md). A schema is any Standard Schema (https://standardschema.dev).
+// (docs/guides/messages/contracts.md). A schema is any Standard Schema (https://standardschema.dev).
 //
 // A sender checks a value and sends its declared fields as they were given. Only the receiver uses the
 // parsed value, so the result of a transform or a default is never parsed again.

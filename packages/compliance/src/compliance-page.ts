@@ -1,4 +1,4 @@
-// Creates the tables of docs/reference/compliance.md, which scripts/check-docs.ts writes.
+// Creates the tables of spec/compliance.md, which scripts/check-docs.ts writes.
 
 import { posix } from 'node:path'
 import { frameworks } from './frameworks.ts'
@@ -37,7 +37,7 @@ export function complianceTables(): string {
 /** A page, a command or a setting. */
 function seen(see: string): string {
   if (!see.endsWith('.md')) return `\`${see}\``
-  return `[${see}](${posix.relative('docs/reference', see)})`
+  return `[${see}](${posix.relative('spec', see)})`
 }
 
 function namesOf(by: readonly MechanismName[]): string {

@@ -1,5 +1,5 @@
 // What Myelin does to meet the frameworks. Each claim names tests that would fail if it were not true. The page
-// docs/reference/compliance.md and the evidence that an agent exports are created from this; scripts/check-docs.ts compares the
+// spec/compliance.md and the evidence that an agent exports are created from this; scripts/check-docs.ts compares the
 // citations with the tests. In titles, `…` stands for a value that the code inserts.
 
 export interface Mechanism {
@@ -14,7 +14,7 @@ export const mechanisms = {
   transmission: {
     claim:
       'All traffic between agents is encrypted end to end, with AES-256-GCM or ChaCha20-Poly1305 and keys from X25519 and ML-KEM-768. Changed, repeated or reordered records end the session.',
-    see: 'docs/reference/session-protocol.md',
+    see: 'THREAT_MODEL.md',
     tests: [
       ['packages/session/test/capture.e2e.test.ts', '…, …: no word of the agents is on the line'],
       ['packages/session/test/attacks-record.test.ts', 'a record is good once'],
@@ -27,7 +27,7 @@ export const mechanisms = {
   authentication: {
     claim:
       'Both sides prove their key in every session. A certificate ties the key to a network and an organisation.',
-    see: 'docs/guides/certificates.md',
+    see: 'docs/guides/access/certificates.md',
     tests: [
       ['packages/session/test/authentication.e2e.test.ts', '…: both sides prove who they are'],
       [
@@ -87,7 +87,7 @@ export const mechanisms = {
   keys: {
     claim:
       'Keys are stored in encrypted files, a PKCS#11 token, a TPM or Vault, and are wiped from memory after use.',
-    see: 'docs/operations/key-storage.md',
+    see: 'docs/guides/access/key-storage.md',
     tests: [
       [
         'packages/keystore/test/pkcs11.e2e.test.ts',
@@ -106,7 +106,7 @@ export const mechanisms = {
   lifecycle: {
     claim:
       'Certificates are valid for a day by default and are renewed automatically. The log and a metric warn before one expires.',
-    see: 'docs/operations/certificate-authority.md',
+    see: 'docs/guides/access/certificate-authority.md',
     tests: [
       [
         'packages/authority/test/certificate-keeper.test.ts',
@@ -120,7 +120,7 @@ export const mechanisms = {
   },
   algorithms: {
     claim: 'Weak algorithms and short keys are refused everywhere.',
-    see: 'docs/reference/algorithms.md',
+    see: 'THREAT_MODEL.md',
     tests: [
       [
         'packages/identity/test/algorithm-policy.test.ts',
@@ -199,7 +199,7 @@ export const mechanisms = {
   },
   capacity: {
     claim: 'Memory and processor time that strangers or trusted peers can use are limited.',
-    see: 'docs/reference/memory-limits.md',
+    see: 'docs/operations/resource-limits.md',
     tests: [
       [
         'lab/test/hostile.e2e.test.ts',

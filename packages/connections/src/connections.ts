@@ -5,7 +5,7 @@
 // `handover` follows everything that was sent in the old one. Its answer says that the peer has
 // received everything, so the new session may begin: nothing is lost or reordered. The peer does
 // the same in its direction. When both have finished and nothing is in progress, the side that
-// dialled the old session ends it (docs/reference/session-protocol.md §8).
+// dialled the old session ends it (spec/session-protocol.md §8).
 
 import { withDeadline } from '@myelin/base'
 import { containedFault, type Guard, type SecurityLog } from '@myelin/guard'

@@ -12,7 +12,7 @@ import { Health, type HealthFault } from './health.ts'
 import * as limits from './limits.ts'
 import type { Link, Links } from './links.ts'
 
-/** Settings of the session pool (docs/concepts/connections.md). */
+/** Settings of the session pool (docs/reference/networks.md). */
 export interface PoolOptions {
   /** How many idle sessions stay open; the most recently used ones are kept. */
   readonly sessionsMin?: number

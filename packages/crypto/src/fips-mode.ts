@@ -19,6 +19,6 @@ export function isFipsMode(): boolean {
 /** Throws `CRYPTO_FIPS` in FIPS mode. Call it before an algorithm that the provider does not run. */
 export function refuseInFipsMode(algorithm: string): void {
   if (!isFipsMode()) return
-  const message = `${algorithm} is not available in FIPS mode; leave out what needs it (docs/guides/fips.md)`
+  const message = `${algorithm} is not available in FIPS mode; leave out what needs it (docs/guides/access/fips.md)`
   throw new CryptoError('CRYPTO_FIPS', message, { kind: 'usage' })
 }

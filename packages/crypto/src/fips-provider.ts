@@ -13,7 +13,7 @@ import { P256KeyPair } from './public-keys/p256.ts'
 import { equalConstantTime } from './secrets/equal.ts'
 
 const remedy =
-  'install the FIPS provider of OpenSSL 3.5 or newer (Debian 13: openssl-provider-fips), and set NODE_OPTIONS="--enable-fips --openssl-config=FILE"; docs/guides/fips.md shows the file'
+  'install the FIPS provider of OpenSSL 3.5 or newer (Debian 13: openssl-provider-fips), and set NODE_OPTIONS="--enable-fips --openssl-config=FILE"; docs/guides/access/fips.md shows the file'
 
 const bytes = (length: number, value = 0) => new Uint8Array(length).fill(value)
 const isSame = (a: Uint8Array | undefined, b: Uint8Array | undefined) =>

@@ -1,5 +1,5 @@
 // All agents refuse what is true only with the cofactor, whatever verifies for them
-// (docs/decisions/0004).
+// (design/decisions/0004).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** The SDK protocol as an agent serves it (docs/reference/sdk-protocol.md). `node` and the embedded agent wire it. */
+/** The SDK protocol as an agent serves it (spec/sdk-protocol.md). `node` and the embedded agent wire it. */
 
 export type { ControlPeer } from './protocol/control-peer.ts'
 export { type ControlReceipt, describeReceipt } from './protocol/control-receipt.ts'

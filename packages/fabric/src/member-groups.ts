@@ -32,7 +32,7 @@ import type {
 } from './topics/ports.ts'
 
 /**
- * Durable mail: it is stored until its recipient has it (docs/guides/mail.md).
+ * Durable mail: it is stored until its recipient has it (docs/guides/messages/mail.md).
  *
  * @see docs/reference/api.md#mail
  */
@@ -87,7 +87,7 @@ export interface AgentTopics {
 }
 
 /**
- * The mail of an agent that `createAgent` returns (docs/guides/mail.md). Its calls also take contracts.
+ * The mail of an agent that `createAgent` returns (docs/guides/messages/mail.md). Its calls also take contracts.
  *
  * @see docs/reference/api.md#mail
  */
@@ -111,7 +111,7 @@ export interface TopicsWithContracts extends AgentTopics {
 }
 
 /**
- * Encrypted datagrams over UDP (docs/guides/datagrams.md).
+ * Encrypted datagrams over UDP (docs/guides/messages/streams.md#datagrams).
  *
  * @see docs/reference/api.md#udp
  */

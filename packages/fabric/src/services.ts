@@ -1,5 +1,5 @@
 // The question which message types an agent handles, and under which topics it takes anycasts
-// (docs/guides/anycast.md). The question has empty lists. The answer is a claim of the peer. Pure.
+// (docs/guides/messages/anycast.md). The question has empty lists. The answer is a claim of the peer. Pure.
 
 import { anyText, where } from '@myelin/base/check'
 import { checks, isMessageTypeName, schemaType } from '@myelin/wire'

@@ -1,4 +1,4 @@
-// Binary operations that a feature adds to the SDK protocol (docs/reference/sdk-protocol.md). The door checks the rights of the
+// Binary operations that a feature adds to the SDK protocol (spec/sdk-protocol.md). The door checks the rights of the
 // program, opens the feature and handles credit and answers. Programs with narrowed rights cannot use them.
 
 import type { MessageReader, Taken } from '@myelin/mail/reading'

@@ -59,7 +59,7 @@ export interface IsolatedCalls {
   worn(agent: AgentId): void
 }
 
-/** What shuts an agent in, so that it has one transport and no other (docs/guides/onion-services.md). */
+/** What shuts an agent in, so that it has one transport and no other (docs/guides/hiding/onion-services.md). */
 export interface Isolation {
   /** Returns the only transport of the agent. */
   transport(caller: IsolatedCalls): StreamTransport

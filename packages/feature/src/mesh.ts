@@ -33,7 +33,7 @@ export interface AgentMesh {
   readonly offer: RelayOffer
   /** Which members keep sessions with each other, and how the others are reached. */
   readonly topology: AgentTopology
-  /** Whether this agent knows only a part of the members (docs/guides/large-meshes.md). */
+  /** Whether this agent knows only a part of the members (docs/guides/networks/large-meshes.md). */
   readonly isBounded: boolean
   /**
    * All known members except this agent. Members that have failed or left are listed for a day. A
@@ -93,7 +93,7 @@ export interface AgentMesh {
    * Sends a request to one subscriber of a topic, and to another if that one cannot take it. Throws
    * `FABRIC_NO_SUBSCRIBER` if none can be reached.
    *
-   * @see docs/guides/anycast.md
+   * @see docs/guides/messages/anycast.md
    */
   anycast(
     topic: string,

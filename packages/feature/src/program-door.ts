@@ -1,4 +1,4 @@
-// What a feature gets in a program that is attached to a running agent (docs/guides/attaching.md).
+// What a feature gets in a program that is attached to a running agent (docs/guides/programs/attaching.md).
 
 import type { Clock, Logger } from '@myelin/base'
 import type { ItemOf, MethodTypes } from '@myelin/command'

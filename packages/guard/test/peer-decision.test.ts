@@ -1,4 +1,4 @@
-// The decision on a peer, step by step. What it must say follows from docs/guides/permissions.md.
+// The decision on a peer, step by step. What it must say follows from docs/guides/access/permissions.md.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-// The ML-DSA key by which each peer is known in sessions (docs/guides/post-quantum.md). An agent id
+// The ML-DSA key by which each peer is known in sessions (docs/guides/access/post-quantum.md). An agent id
 // names only the Ed25519 key, so without a pin, a forger who has broken that key would leave the
 // proof out, or bring a key of its own.
 

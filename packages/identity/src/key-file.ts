@@ -97,7 +97,7 @@ export async function loadAgentKeys(options: KeyFileOptions): Promise<AgentKeys 
 function requireSameMode(isFips: boolean, path: string): void {
   if (isFips === isFipsMode()) return
   const message = isFips
-    ? `${path} belongs to an agent in FIPS mode; start Node.js with its FIPS provider, as docs/guides/fips.md shows`
+    ? `${path} belongs to an agent in FIPS mode; start Node.js with its FIPS provider, as docs/guides/access/fips.md shows`
     : `${path} holds an X25519 key, which FIPS mode does not have; create another agent with "myelin init --fips"`
   throw new IdentityError('IDENTITY_KEY_FILE', message, { kind: 'usage' })
 }

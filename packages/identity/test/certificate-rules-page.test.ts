@@ -6,10 +6,7 @@ import { basename, join } from 'node:path'
 import { test } from 'node:test'
 
 const folder = join(import.meta.dirname, '../src')
-const page = readFileSync(
-  join(import.meta.dirname, '../../../docs/reference/certificate-rules.md'),
-  'utf8',
-)
+const page = readFileSync(join(import.meta.dirname, '../../../spec/certificate-rules.md'), 'utf8')
 const rows = page
   .split('\n')
   .filter((line) => line.startsWith('| ') && line.split(' | ').length > 3)

@@ -1,6 +1,6 @@
 // The strategies of anycast, apart from their code, because every agent checks their names.
 
-/** How requests are distributed (docs/guides/anycast.md). */
+/** How requests are distributed (docs/guides/messages/anycast.md). */
 export const balances = [
   'nearest',
   'in-turn',

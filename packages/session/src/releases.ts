@@ -1,5 +1,5 @@
 // Which release of Myelin each peer says it runs, and which run of its agent it is
-// (docs/reference/session-protocol.md §3.8). No right may depend on either.
+// (spec/session-protocol.md §3.8). No right may depend on either.
 
 import { RecentMap, utf8Decode } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'

@@ -29,7 +29,7 @@ interface Fields {
   readonly counter: number
 }
 
-/** The datagram as docs/reference/session-protocol.md §12 has it, from the primitives of Node alone. */
+/** The datagram as spec/session-protocol.md §12 has it, from the primitives of Node alone. */
 function expected({ suite, secret, sender, epoch, counter }: Fields, plaintext: string): Buffer {
   let current: Uint8Array = secret
   for (let i = 0; i < epoch; i += 1) current = expand(current, 'myelin key update', 32)

@@ -44,7 +44,7 @@ test('both sides export the same; another session, label, context or length give
   assert.equal(new Set(secrets).size, secrets.length)
 })
 
-test('the secret is what docs/reference/session-protocol.md §4 says, computed step by step', () => {
+test('the secret is what spec/session-protocol.md §4 says, computed step by step', () => {
   const [ours, theirs] = [true, false].map(
     (initiator) =>
       new HandshakeState({

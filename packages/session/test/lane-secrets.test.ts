@@ -16,7 +16,7 @@ const expandTwo = (key: Uint8Array, info: Uint8Array) => {
   return [first, mac(key, first, info, Uint8Array.of(2))] as const
 }
 
-test('the secret of a lane is the one that docs/reference/session-protocol.md gives', () => {
+test('the secret of a lane is the one that spec/session-protocol.md gives', () => {
   const secret = randomBytes(32)
   const root = expand(secret, text('myelin lanes'))
   const split = text('myelin lane split')

@@ -317,7 +317,7 @@ test('an accept that brings a record is none for a resumption', async () => {
     assert.equal(step.kind, record.length === 0 ? 'established' : 'failed')
     if (step.kind === 'failed') assert.equal(step.error.code, 'SESSION_HANDSHAKE_MALFORMED')
     if (step.kind !== 'established') continue
-    // As docs/reference/session-protocol.md has it: both split keys give the exporter, and that the word of the initiator. The ticket
+    // As spec/session-protocol.md has it: both split keys give the exporter, and that the word of the initiator. The ticket
     // comes from a sibling of it.
     const transcript = noise.handshakeHash
     const { send: mine, receive: theirs } = noise.split()

@@ -1,5 +1,5 @@
 // Finds external test suites and data. They are not part of this project, so tests that need them
-// are skipped where they are missing, and the test run says so. docs/evidence/test-suites.md lists them.
+// are skipped where they are missing, and the test run says so. design/evidence/test-suites.md lists them.
 
 import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'

@@ -1,7 +1,7 @@
 /**
  * What you need to write a feature: `defineFeature`, and the functions that declare its settings.
  *
- * @see docs/guides/writing-a-feature.md
+ * @see docs/guides/programs/writing-a-feature.md
  */
 
 export type {

@@ -45,7 +45,7 @@ type SettingsFor<Features extends readonly AnyFeature[]> = PartialValueOf<
 /**
  * Creates an agent with features of your own, whose settings stand beside the others.
  *
- * @see docs/guides/writing-a-feature.md
+ * @see docs/guides/programs/writing-a-feature.md
  * @experimental The design of features of your own is not settled.
  */
 export function createAgent<const Features extends readonly AnyFeature[]>(

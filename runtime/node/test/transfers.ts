@@ -1,4 +1,4 @@
-// Messages, streams and mail in the link matrix (docs/evidence/networks.md#link-matrix).
+// Messages, streams and mail in the link matrix (design/evidence/networks.md#link-matrix).
 
 import assert from 'node:assert/strict'
 import { byStream, noise, split } from '@myelin/fixtures/transfers/payload'

@@ -1,4 +1,4 @@
-//! The frames of the protocol that docs/reference/sdk-protocol.md specifies.
+//! The frames of the protocol that spec/sdk-protocol.md specifies.
 
 use crate::Error;
 use std::io::{self, Read};

@@ -218,7 +218,7 @@ impl Agent {
             .map(drop)
     }
 
-    /// Calls a method of the agent. Parameters and result are JSON. docs/reference/sdk-protocol.md lists the
+    /// Calls a method of the agent. Parameters and result are JSON. spec/sdk-protocol.md lists the
     /// methods, such as `status`, `peers` and `vault-get`.
     pub fn call(&self, method: &str, parameters: &str) -> Result<String, Error> {
         self.link.call(method, parameters, None)
@@ -235,7 +235,7 @@ impl Agent {
             .map(drop)
     }
 
-    /// Any operation, with the options of docs/reference/sdk-protocol.md as JSON.
+    /// Any operation, with the options of spec/sdk-protocol.md as JSON.
     pub fn operate(
         &self,
         operation: Operation,

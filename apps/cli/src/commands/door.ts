@@ -10,7 +10,7 @@ export const door = defineCommand({
   isService: true,
   summary: 'Serve the SDK protocol for programs in other languages.',
   details: [
-    'A program starts this command and exchanges binary frames with it over the standard input and output. The packages for Python, C, Go, Java and Rust do this for you; docs/reference/sdk-protocol.md describes the frames.',
+    'A program starts this command and exchanges binary frames with it over the standard input and output. The packages for Python, C, Go, Java and Rust do this for you; see docs/guides/programs/other-languages.md.',
     'If the agent of the home is running, the program shares it. Otherwise the agent runs inside this command, and ends with the program. Without --home, it is a new agent that lives in memory, whatever is in this folder.',
     'After SIGTERM or SIGINT, the agent waits for its program to end. A second signal ends it at once.',
     'With --socket, programs connect to a socket instead, for example in a container. --only-type and --only-peer limit what they can do.',

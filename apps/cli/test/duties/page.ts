@@ -1,4 +1,4 @@
-// Writes the tables of docs/reference/duties.md and docs/evidence/duty-tests.md from the declarations of the features and from
+// Writes the tables of spec/duties.md and design/evidence/duty-tests.md from the declarations of the features and from
 // their uses. Pure.
 
 import type { AnyFeature, FeatureStore } from '@myelin/feature'

@@ -34,7 +34,7 @@ const methods = [
 export interface AgentClaims extends Pick<Claims, (typeof methods)[number] | 'isMember'> {}
 
 export interface ClaimMembers {
-  /** Names that one agent has at a time, and budgets that are spent once (docs/guides/claims.md). */
+  /** Names that one agent has at a time, and budgets that are spent once (docs/guides/state/claims.md). */
   readonly claims: AgentClaims
 }
 

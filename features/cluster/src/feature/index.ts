@@ -38,12 +38,12 @@ const methods = [
 export interface AgentCluster
   extends Pick<Cluster, (typeof methods)[number] | 'isMember'>,
     Pick<ClusterListeners, 'judge' | 'watch'> {
-  /** Reads each change of the values in order, or a reset (docs/guides/watching.md). */
+  /** Reads each change of the values in order, or a reset (docs/reference/state.md#watching). */
   changes(options?: ChangesOptions): AsyncGenerator<ClusterChange>
 }
 
 export interface ClusterMembers {
-  /** Values, locks and decisions that several agents agree on (docs/guides/consensus-clusters.md). */
+  /** Values, locks and decisions that several agents agree on (docs/guides/state/consensus-clusters.md). */
   readonly cluster: AgentCluster
 }
 

@@ -1,4 +1,4 @@
-// Reads the changes of a cluster's values by the contract of docs/guides/watching.md, from
+// Reads the changes of a cluster's values by the contract of docs/reference/state.md#watching, from
 // whichever store it has.
 
 import type { ValueChange } from '@myelin/consensus'

@@ -10,7 +10,7 @@ import { credentialSettings, walletName } from './settings.ts'
 export type { AgentCredentials, Visit } from './ports.ts'
 
 export interface CredentialNetwork {
-  /** Visits in which an agent proves capabilities without its name (docs/guides/anonymous-credentials.md). */
+  /** Visits in which an agent proves capabilities without its name (docs/guides/hiding/anonymous-credentials.md). */
   readonly credentials: AgentCredentials
 }
 

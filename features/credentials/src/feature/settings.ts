@@ -7,7 +7,7 @@ import { type CapabilityName, capabilityBits } from '@myelin/identity'
 export const walletName = 'credentials.json'
 
 export const credentialSettings = group(
-  'Visitors that prove capabilities without their name; see docs/guides/anonymous-credentials.md.',
+  'Visitors that prove capabilities without their name; see docs/guides/hiding/anonymous-credentials.md.',
   {
     accept: {
       ...selection(

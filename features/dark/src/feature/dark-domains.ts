@@ -1,4 +1,4 @@
-// What programs see of dark domains (docs/guides/onion-services.md). `Member` is the agent as programs see it.
+// What programs see of dark domains (docs/guides/hiding/onion-services.md). `Member` is the agent as programs see it.
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { is, type OptionRules, rolesRule } from '@myelin/base/options'

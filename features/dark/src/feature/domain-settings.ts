@@ -1,4 +1,4 @@
-// Which settings the agent of a domain can have (docs/guides/onion-services.md#settings). A setting that is not listed
+// Which settings the agent of a domain can have (docs/reference/hiding.md#settings-of-a-domain). A setting that is not listed
 // here is refused.
 
 import { NodeError } from '@myelin/feature'

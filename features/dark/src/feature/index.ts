@@ -15,7 +15,7 @@ import type { DarkMethods } from './protocol.ts'
 import { calledNamesPath, domainsFolder } from './store-names.ts'
 
 export interface DarkNetwork<Member, Settings> {
-  /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/guides/onion-services.md). */
+  /** Dark domains: agents that are reached by name, without anyone knowing where they are (docs/guides/hiding/onion-services.md). */
   readonly dark: DarkDomains<Member, Settings>
 }
 

@@ -9,7 +9,7 @@ import type { BundleMethods } from './protocol.ts'
 import { type BundleSettings, settings } from './settings.ts'
 
 export interface BundleNetwork {
-  /** The bundle network (docs/guides/delay-tolerant-networking.md). */
+  /** The bundle network (docs/guides/networks/delay-tolerant-networking.md). */
   readonly bundles: AgentBundles | undefined
 }
 

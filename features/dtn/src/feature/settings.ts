@@ -38,7 +38,7 @@ const routeForm: TextForm = {
 }
 
 const dtnSettings = group(
-  'Delay-tolerant networking: bundles for agents that are rarely or never connected; see docs/guides/delay-tolerant-networking.md.',
+  'Delay-tolerant networking: bundles for agents that are rarely or never connected; see docs/guides/networks/delay-tolerant-networking.md.',
   {
     isOn: flag('Store and forward bundles of this agent and of others.', { default: false }),
     listen: texts('Addresses at which other nodes deliver bundles. The usual port is 4556.', {
@@ -97,7 +97,7 @@ const dtnSettings = group(
 )
 
 const bitchatSettings = group(
-  'BitChat, a mesh of radios that carries bundles and mail; see docs/guides/bluetooth-mesh.md.',
+  'BitChat, a mesh of radios that carries bundles and mail; see docs/guides/networks/delay-tolerant-networking.md#bluetooth-mesh-bitchat.',
   {
     radios: texts('Radios to use. With one, bundles are on whatever dtn.isOn says.', {
       default: [],

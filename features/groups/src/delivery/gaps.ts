@@ -5,7 +5,7 @@ import { gapsMax, unconfirmedMax } from '../limits.ts'
 import type { GroupParts } from '../ports.ts'
 import { type Changes, documentOf, type GroupRecords } from '../storage/group-records.ts'
 
-/** A message that one member did not get (docs/guides/encrypted-groups.md#delivery-guarantee). */
+/** A message that one member did not get (docs/guides/messages/encrypted-groups.md#delivery-guarantee). */
 export interface GroupGap {
   readonly from: AgentId
   readonly to: AgentId

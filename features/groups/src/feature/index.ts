@@ -26,7 +26,7 @@ const methods = [
 ] as const
 
 export interface GroupsMembers {
-  /** End-to-end encrypted groups (docs/guides/encrypted-groups.md). */
+  /** End-to-end encrypted groups (docs/guides/messages/encrypted-groups.md). */
   readonly groups: AgentGroups
 }
 

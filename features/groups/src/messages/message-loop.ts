@@ -1,5 +1,5 @@
 // The loop of `group.messages`, in an own agent and attached. It has the rules of every reader
-// (docs/guides/readers.md), opens its reader when it begins, and ends quietly with its signal.
+// (docs/reference/messages.md#readers), opens its reader when it begins, and ends quietly with its signal.
 
 import { ignoreEnded, type MessageReader } from '@myelin/mail/reading'
 import type { TakenGroupMessage } from './inbox.ts'

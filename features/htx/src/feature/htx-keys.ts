@@ -53,7 +53,7 @@ export interface HtxKeyOptions {
   readonly workBits?: number | undefined
 }
 
-/** The ticket keys of an agent behind a web site (docs/guides/https-camouflage.md). Changes apply to new connections at once. */
+/** The ticket keys of an agent behind a web site (docs/guides/hiding/https-camouflage.md). Changes apply to new connections at once. */
 export interface AgentHtx {
   /** The keys that work, the agent's own one first. */
   keys(): Promise<readonly HtxKey[]>

@@ -18,7 +18,7 @@ import { htxSettings } from './settings.ts'
 export type { HtxKey } from './htx-keys.ts'
 
 export interface HtxNetwork {
-  /** The ticket keys of an agent behind a web site (docs/guides/https-camouflage.md). */
+  /** The ticket keys of an agent behind a web site (docs/guides/hiding/https-camouflage.md). */
   readonly htx: AgentHtx
 }
 

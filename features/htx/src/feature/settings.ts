@@ -16,7 +16,7 @@ export const browserNames = [
 export type BrowserName = (typeof browserNames)[number]
 
 export const htxSettings = group(
-  'HTTPS camouflage (HTX): an agent behind a web site; see docs/guides/https-camouflage.md.',
+  'HTTPS camouflage (HTX): an agent behind a web site; see docs/guides/hiding/https-camouflage.md.',
   {
     isRequired: flag(
       'Send nothing into the network but connections behind web sites: no plain sessions, multicast or UDP. True by default if all listeners are behind one.',

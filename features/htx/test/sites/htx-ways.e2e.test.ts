@@ -142,7 +142,7 @@ test('a WebSocket reaches an agent behind nginx, which answers all others itself
   assert.match(listener.addresses[0] ?? '', /^\/dns\/localhost\/tcp\/443\/tls\/ws\/htx\//)
   await using local = await openHtx({ tls: {}, keys }).listen('/ip4/127.0.0.1/tcp/0/ws/htx', echo)
   await assertEcho(openHtx(), local.addresses[0])
-  // As docs/guides/https-camouflage.md has it.
+  // As docs/guides/hiding/https-camouflage.md has it.
   const server = `ssl http2; ssl_protocols TLSv1.3; ssl_certificate site.pem; ssl_certificate_key site.pem;
 location = / {
   if ($http_upgrade = websocket) { proxy_pass http://127.0.0.1:${portOf(local)}; }

@@ -1,5 +1,5 @@
 // Whether an order or a result in a broker counts. Its signer has the right today, had it until its
-// certificate expired, or has it from the submitter of the job (docs/threats/jobs.md).
+// certificate expired, or has it from the submitter of the job (design/threats/jobs.md).
 
 import type { AgentId } from '@myelin/identity'
 import type { CredentialExchange } from './credential-exchange.ts'

@@ -1,4 +1,4 @@
-// Whether the message of a sender may end a wait at this worker (docs/reference/workflows.md).
+// Whether the message of a sender may end a wait at this worker (docs/reference/jobs.md#steps-and-waits).
 //
 // A worker that replaces another may never have met the sender. So the journal has the sender's mesh pass
 // and certificate, which the worker checks itself. For a sender without them, the keeper or the submitter can vouch.

@@ -72,7 +72,7 @@ export interface AgentJobs extends Pick<Jobs, (typeof methods)[number]> {
 }
 
 export interface JobMembers {
-  /** Long work that streams, can be cancelled and survives restarts (docs/guides/jobs.md). */
+  /** Long work that streams, can be cancelled and survives restarts (docs/guides/jobs/queues.md). */
   readonly jobs: AgentJobs
 }
 

@@ -14,7 +14,7 @@ import {
 const day = 24 * hour
 
 export const settings = {
-  jobs: group('Job queues; see docs/guides/jobs.md.', {
+  jobs: group('Job queues; see docs/guides/jobs/queues.md.', {
     at: text(
       'Where queues live unless a call names a place: an agent, or the address of a broker (default: this agent).',
       {

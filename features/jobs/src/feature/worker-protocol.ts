@@ -1,4 +1,4 @@
-// The methods by which a program in another process works on a queue (docs/reference/sdk-steps.md). Pure.
+// The methods by which a program in another process works on a queue (spec/sdk-steps.md). Pure.
 
 import type { ErrorReason } from '@myelin/base'
 import {

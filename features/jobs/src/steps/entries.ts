@@ -1,4 +1,4 @@
-// What the entries in the journal of a job contain (docs/decisions/0034-jobs.md). Pure.
+// What the entries in the journal of a job contain (design/decisions/0034-jobs.md). Pure.
 
 import { emptyBytes } from '@myelin/base'
 import type { JobOrder } from '../backend.ts'

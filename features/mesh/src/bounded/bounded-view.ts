@@ -1,4 +1,4 @@
-// An agent's part in a mesh with bounded views (docs/guides/large-meshes.md): it joins the
+// An agent's part in a mesh with bounded views (docs/guides/networks/large-meshes.md): it joins the
 // membership to the agent's sessions, so that a call to a member that it does not know finds it.
 
 import { type Clock, choreClock, type Random, withDeadline } from '@myelin/base'

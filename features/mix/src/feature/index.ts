@@ -9,7 +9,7 @@ import type { MixMethods } from './protocol.ts'
 import { mixSettings } from './settings.ts'
 
 export interface MixNetwork {
-  /** Mixes, which hide whose mail arrives where (docs/guides/mixnet.md). */
+  /** Mixes, which hide whose mail arrives where (docs/guides/hiding/mixnet.md). */
   readonly mix: AgentMix | undefined
 }
 

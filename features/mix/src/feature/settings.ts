@@ -5,7 +5,7 @@ import { agentIdForm, choice, flag, group, integer, texts } from '@myelin/featur
 const hour = 3_600_000
 
 export const mixSettings = group(
-  'The mixnet, which hides whose mail arrives where; see docs/guides/mixnet.md.',
+  'The mixnet, which hides whose mail arrives where; see docs/guides/hiding/mixnet.md.',
   {
     isOn: flag('Mix the packets of other members of the mesh.', { default: true }),
     delayMs: integer('How long each agent holds back a packet on average.', {

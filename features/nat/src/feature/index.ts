@@ -13,7 +13,7 @@ import type { AgentNat } from '../hole-punching.ts'
 import type { Holes, NatCore } from './agent-nat.ts'
 
 export interface NatNetwork {
-  /** The type of the NAT in front of this agent, and the holes through it (docs/guides/nat-traversal.md). */
+  /** The type of the NAT in front of this agent, and the holes through it (docs/guides/networks/nat-traversal.md). */
   readonly nat: AgentNat | undefined
 }
 
@@ -31,19 +31,22 @@ interface Shape {
 
 type Settings = { readonly nat: typeof natSettings }
 
-const natSettings = group('NAT traversal by UDP hole punching; see docs/guides/nat-traversal.md.', {
-  punchHoles: flag(
-    'Replace sessions through tunnels and relays with direct ones over UDP, and help peers to do so.',
-    { default: true },
-  ),
-  guessPorts: flag(
-    'Send up to 2,048 small packets to random ports of a symmetric router, or open 256 ports behind one.',
-    { default: true },
-  ),
-  askRouter: flag('Ask the router to open the UDP port, by the Port Control Protocol (Linux).', {
-    default: false,
-  }),
-})
+const natSettings = group(
+  'NAT traversal by UDP hole punching; see docs/guides/networks/nat-traversal.md.',
+  {
+    punchHoles: flag(
+      'Replace sessions through tunnels and relays with direct ones over UDP, and help peers to do so.',
+      { default: true },
+    ),
+    guessPorts: flag(
+      'Send up to 2,048 small packets to random ports of a symmetric router, or open 256 ports behind one.',
+      { default: true },
+    ),
+    askRouter: flag('Ask the router to open the UDP port, by the Port Control Protocol (Linux).', {
+      default: false,
+    }),
+  },
+)
 
 export const natTraversal: Feature<{ readonly nat: AgentNat | undefined }, Settings, Shape> = {
   name: 'nat',

@@ -13,7 +13,7 @@ export { unreachable } from './hidden-peers.ts'
 export type { OnionCore } from './onion-routes.ts'
 
 export interface OnionNetwork {
-  /** Onion routes, which hide with whom this agent talks (docs/guides/onion-routing.md). */
+  /** Onion routes, which hide with whom this agent talks (docs/guides/hiding/onion-routing.md). */
   readonly onion: AgentOnion
 }
 

@@ -7,7 +7,7 @@ import { hopDelayMsMax, onionHopsMax } from '../limits.ts'
 export const guardsFile = 'myelin-guards.txt'
 
 export const onionSettings = group(
-  'Onion routes, which hide with whom an agent talks; see docs/guides/onion-routing.md.',
+  'Onion routes, which hide with whom an agent talks; see docs/guides/hiding/onion-routing.md.',
   {
     isOn: flag('Let the other members of the mesh use this agent for their routes.', {
       default: true,

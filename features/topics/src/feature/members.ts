@@ -58,7 +58,7 @@ export interface RetainedOverview {
   }[]
 }
 
-/** @see docs/guides/retained-topics.md */
+/** @see docs/guides/messages/topics.md#retain-a-topic */
 export interface RetainedTopics {
   /** From now on, and after restarts, stores what this agent publishes under a topic or a prefix. */
   retain(topic: string, options?: RetainOptions): Promise<void>

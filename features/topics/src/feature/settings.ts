@@ -3,7 +3,7 @@
 import { group, type HostOf, secretPathForm, text } from '@myelin/feature'
 
 export const settings = {
-  topics: group('Retained topics; see docs/guides/retained-topics.md.', {
+  topics: group('Retained topics; see docs/guides/messages/topics.md#retain-a-topic.', {
     broker: text(
       'The address of NATS or Redis, if that keeps the retained topics (default: each publisher keeps its own).',
       {

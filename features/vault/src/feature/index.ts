@@ -37,7 +37,7 @@ const methods = [
 export interface AgentVaults extends Pick<Vaults, (typeof methods)[number]> {}
 
 export interface VaultMembers {
-  /** Data that several agents share and change without a connection (docs/guides/crdt-vaults.md). */
+  /** Data that several agents share and change without a connection (docs/guides/state/crdt-vaults.md). */
   readonly vault: AgentVaults
 }
 

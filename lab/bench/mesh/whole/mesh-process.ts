@@ -1,5 +1,5 @@
 // Forms one mesh of whole agents, and prints what it costs each member. The method is in
-// docs/evidence/measurements.md. Started by own-network.ts.
+// design/evidence/measurements.md. Started by own-network.ts.
 
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'

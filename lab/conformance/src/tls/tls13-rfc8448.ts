@@ -93,7 +93,7 @@ function checkBlock(block: Fields): Verdict {
   const { section = '', Buffer: bytes = '', Exception: fault = '' } = block
   if (block.Rng_Data !== undefined)
     return skipped(
-      'keys are offered as in the template of a browser, not by a list of groups, see docs/reference/tls-rules.md',
+      'keys are offered as in the template of a browser, not by a list of groups, see spec/tls-rules.md',
     )
   const read = readers[section]
   if (read === undefined) return failed(`the section ${section} has no reader`)

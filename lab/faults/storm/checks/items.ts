@@ -119,7 +119,7 @@ export function checkRemoved(ledger: Ledger): string[] {
   })
 }
 
-/** A wrong clock, or a copy that is not yet complete, is no lie (docs/reference/vaults.md#faulty-members). */
+/** A wrong clock, or a copy that is not yet complete, is no lie (docs/reference/state.md#faulty-members). */
 const noLies = ['batch_early', 'batch_valueless']
 
 /** No agent has logged or listed a liar. Only a removed spare does what it may not: it goes on writing. */

@@ -1,4 +1,4 @@
-// Notes that came twice (docs/guides/encrypted-groups.md#delivery-guarantee).
+// Notes that came twice (docs/guides/messages/encrypted-groups.md#delivery-guarantee).
 
 import type { Ledger } from '../ledger.ts'
 

@@ -1,4 +1,4 @@
-// The keys of an authority that members share (docs/guides/threshold-authority.md). The members do
+// The keys of an authority that members share (docs/guides/access/threshold-authority.md). The members do
 // not believe the authority: each reads what it is asked to sign, and wants grounds for it.
 
 import { base64urlDecode, base64urlEncode, hexDecode, hexEncode, sleep } from '@myelin/base'

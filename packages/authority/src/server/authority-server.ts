@@ -62,7 +62,7 @@ export interface AuthorityServerOptions {
    * not make it public.
    */
   readonly metrics?: ListenAddress | undefined
-  /** Whether members get anonymous credentials at the HTTPS address (docs/guides/anonymous-credentials.md). */
+  /** Whether members get anonymous credentials at the HTTPS address (docs/guides/hiding/anonymous-credentials.md). */
   readonly issuesCredentials?: boolean | undefined
   /** Whether an IP address is that of a web server which names its clients in X-Forwarded-For. */
   readonly isTrustedProxy?: ((address: string) => boolean) | undefined

@@ -15,7 +15,7 @@ import {
 } from '@myelin/feature'
 import { networkForm } from './setting-forms.ts'
 
-export const accessSettings = group('Permissions; see docs/guides/permissions.md.', {
+export const accessSettings = group('Permissions; see docs/guides/access/permissions.md.', {
   policyFile: text(
     'Policy file with roles, rates, networks and the response to alarms (TOML, YAML or JSON).',
     {

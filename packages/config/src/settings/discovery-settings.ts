@@ -5,7 +5,7 @@ import { discoveryNames } from '@myelin/overlay/basics'
 import { peerAddressForm } from './setting-forms.ts'
 
 export const discoverySettings = group(
-  'How this agent finds others; see docs/guides/peer-discovery.md.',
+  'How this agent finds others; see docs/guides/networks/peer-discovery.md.',
   {
     use: selection(
       'Discovery methods: the setting peers (static), multicast in the local network (mdns), a distributed hash table (dht), the members of the mesh (gossip), and the agents in discovery.bootstrap (bootstrap).',

@@ -15,7 +15,7 @@ import {
 import { addressForm, swarmAddressForm } from './setting-forms.ts'
 
 export const libp2pSettings = group(
-  'libp2p, for agents in other networks and behind NAT; see docs/guides/libp2p.md. Needs its optional packages.',
+  'libp2p, for agents in other networks and behind NAT; see docs/guides/networks/transports.md#libp2p. Needs its optional packages.',
   {
     isOn: flag('Run a libp2p node, and use it for sessions.', { default: false }),
     listen: texts('libp2p multiaddrs to listen on.', {

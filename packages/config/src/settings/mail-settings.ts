@@ -16,7 +16,7 @@ import {
 import { engineForm, engineUserForm, peerAddressForm } from './setting-forms.ts'
 
 export const mailboxSettings = group(
-  'Mail, which is stored until its recipient has it; see docs/guides/mail.md.',
+  'Mail, which is stored until its recipient has it; see docs/guides/messages/mail.md.',
   {
     file: text('File of the mailbox (default: mail/mail.db in the home).', {
       default: undefined,
@@ -74,7 +74,7 @@ export const mailboxSettings = group(
 )
 
 export const relaySettings = group(
-  'Relays, which keep mail for agents that are away; see docs/guides/relays-and-brokers.md.',
+  'Relays, which keep mail for agents that are away; see docs/guides/messages/mail.md#use-a-relay.',
   {
     isOn: flag('Keep encrypted mail for trusted agents.', { default: false }),
     use: texts('Relays that keep mail for this agent. Each address ends in /p2p/<agent id>.', {
@@ -83,7 +83,7 @@ export const relaySettings = group(
       itemsMax: 8,
     }),
     engine: text(
-      'Address of a broker that keeps mail for this agent, NATS JetStream or Redis Streams; see docs/guides/relays-and-brokers.md.',
+      'Address of a broker that keeps mail for this agent, NATS JetStream or Redis Streams; see docs/guides/messages/mail.md#use-a-relay.',
       {
         default: undefined,
         form: engineForm,

@@ -22,7 +22,7 @@ export const meshSettings = group(
   {
     isOn: flag('Be a member of a mesh.', { default: false }),
     view: choice(
-      'Know all members (full), or a few, and look others up when they are needed (bounded); see docs/guides/large-meshes.md. It must be the same at all members.',
+      'Know all members (full), or a few, and look others up when they are needed (bounded); see docs/guides/networks/large-meshes.md. It must be the same at all members.',
       { choices: ['full', 'bounded'], default: 'full' },
     ),
     routing: choice(

@@ -1,5 +1,5 @@
 // Loads a stream cipher that calls OpenSSL directly, and compares it with a slower way to the same bytes before it gets
-// a secret (docs/decisions/0008-openssl-called-directly.md).
+// a secret (design/decisions/0008-openssl-called-directly.md).
 
 import { equalBytes } from '@myelin/base'
 import type { NodeFfi } from '@myelin/base/system'

@@ -25,7 +25,7 @@ export {
 
 /**
  * The longest message that ChaCha20-Poly1305 in WebAssembly takes, in bytes. Longer ones are faster
- * in OpenSSL (docs/decisions/0013).
+ * in OpenSSL (design/decisions/0013).
  */
 export const wasmAeadBytesMax = 4096
 

@@ -1,4 +1,4 @@
-// A running agent as a program in another process has it (docs/guides/attaching.md).
+// A running agent as a program in another process has it (docs/guides/programs/attaching.md).
 
 import type { Logger } from '@myelin/base'
 import type { Contract } from '@myelin/base/contracts'
@@ -95,7 +95,7 @@ export interface CommonTopics extends Pick<AgentTopics, 'subscribe'> {
   ): Promise<PublishOutcome>
 }
 
-/** Pools of workers, and the topics of the mesh (docs/guides/anycast.md). */
+/** Pools of workers, and the topics of the mesh (docs/guides/messages/anycast.md). */
 export interface CommonMesh<Registered extends Registration = Registration> {
   /** Sends a request to one worker of a topic, and to another if that one cannot take it. */
   anycast(topic: string, type: string, payload: unknown, options?: Balancing): Promise<Received>

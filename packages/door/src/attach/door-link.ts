@@ -1,4 +1,4 @@
-// One connection to the door, from the side of the program (docs/reference/sdk-protocol.md). It never
+// One connection to the door, from the side of the program (spec/sdk-protocol.md). It never
 // repeats a frame: what is in flight when the connection ends fails with `NODE_DOOR_CLOSED`.
 
 import { type ErrorKind, MyelinError, type Timer } from '@myelin/base'

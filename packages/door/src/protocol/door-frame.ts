@@ -1,4 +1,4 @@
-// The frames of the door (docs/reference/sdk-protocol.md), big-endian:
+// The frames of the door (spec/sdk-protocol.md), big-endian:
 //
 //   length(u32, of what follows) · op(u8) · flags(u8) · peerBytes(u16) · id(u32) · number(u32) ·
 //   typeBytes(u16) · optionsBytes(u16) · peer · type · options (JSON) · payload

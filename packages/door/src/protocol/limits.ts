@@ -1,4 +1,4 @@
-// Limits of the door. docs/reference/sdk-protocol.md tells programs the values that they have to keep.
+// Limits of the door. spec/sdk-protocol.md tells programs the values that they have to keep.
 
 import { assertLimits, kib, mib, packetPayloadBytesMax } from '@myelin/base'
 

@@ -1,4 +1,4 @@
-// One program at the door of an agent: its frames, and what it has opened. docs/reference/sdk-protocol.md specifies the
+// One program at the door of an agent: its frames, and what it has opened. spec/sdk-protocol.md specifies the
 // protocol. A frame that breaks it ends the connection; a wrong parameter fails one call.
 
 import { describeError, hexEncode, type Logger, MyelinError } from '@myelin/base'

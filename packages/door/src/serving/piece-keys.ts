@@ -1,5 +1,5 @@
 // All pieces of a message have to reach one program, also if several share its type. So each begins
-// with a mark and the key of that program (docs/reference/sdk-protocol.md, "Tensors in pieces"). Pure.
+// with a mark and the key of that program (spec/sdk-protocol.md, "Tensors in pieces"). Pure.
 
 import { Buffer } from '#platform'
 

@@ -1,4 +1,4 @@
-// Lets the members of an agent take a contract in place of a message type (docs/guides/contracts.md).
+// Lets the members of an agent take a contract in place of a message type (docs/guides/messages/contracts.md).
 // Own and attached agents both use this layer, so they behave alike. A call with a name
 // passes through it unchanged.
 

@@ -1,4 +1,4 @@
-// The encoding of acknowledged messages (docs/reference/session-protocol.md §8), which the types `delivery` and
+// The encoding of acknowledged messages (spec/session-protocol.md §8), which the types `delivery` and
 // `delivery-ack` carry. Decoders take untrusted bytes, return faults and never throw. Payloads are
 // views.
 

@@ -1,5 +1,5 @@
 // The path `circuit`: messages and mail that leave only in a session that runs through an onion route. The routes are
-// those of @myelin/node (docs/guides/onion-routing.md). An agent without them refuses such messages instead of sending them in the open.
+// those of @myelin/node (docs/guides/hiding/onion-routing.md). An agent without them refuses such messages instead of sending them in the open.
 
 import { type Clock, describeError, withDeadline } from '@myelin/base'
 import type { Link } from '@myelin/connections'

@@ -51,7 +51,7 @@ export interface Received<Payload = unknown> {
    * `at-least-once`.
    */
   readonly isAwaited?: boolean
-  /** The `traceparent` of the span that has sent it, if that was inside a trace (docs/guides/traces.md). */
+  /** The `traceparent` of the span that has sent it, if that was inside a trace (docs/guides/messages/traces.md). */
   readonly trace?: string | undefined
 }
 
@@ -85,7 +85,7 @@ export interface DeliveryOptions {
   readonly priority?: Priority | undefined
   /** Ends the attempt when it aborts. */
   readonly signal?: AbortSignal | undefined
-  /** The `traceparent` of the span that leads to the message. The default is the active span (docs/guides/traces.md). */
+  /** The `traceparent` of the span that leads to the message. The default is the active span (docs/guides/messages/traces.md). */
   readonly trace?: string | undefined
 }
 
@@ -103,15 +103,15 @@ export interface MessageOptions extends DeliveryOptions {
 export interface PathOptions {
   /**
    * `circuit` hides from others with whom you talk: the session with the peer moves to an onion route first, and stays
-   * there (docs/guides/onion-routing.md). If there is no route, nothing is sent.
+   * there (docs/guides/hiding/onion-routing.md). If there is no route, nothing is sent.
    */
   readonly path?: 'auto' | 'circuit' | undefined
 }
 
-/** Options for `send`, with the delivery guarantee (docs/concepts/connections.md). */
+/** Options for `send`, with the delivery guarantee (docs/reference/networks.md). */
 export interface SendOptions extends MessageOptions {
   /**
-   * `circuit` is that of `PathOptions`. `mix` sends the message as mail through mixes (docs/guides/mixnet.md), and resolves
+   * `circuit` is that of `PathOptions`. `mix` sends the message as mail through mixes (docs/guides/hiding/mixnet.md), and resolves
    * when it is in the outbox, or with `at-least-once` when the peer has handled it.
    */
   readonly path?: PathOptions['path'] | 'mix'
@@ -129,7 +129,7 @@ export interface SendOptions extends MessageOptions {
   readonly ttlMs?: number | undefined
 }
 
-/** Options for mail, which is kept on disk until its recipient has it (docs/guides/mail.md). */
+/** Options for mail, which is kept on disk until its recipient has it (docs/guides/messages/mail.md). */
 export interface MailSendOptions extends MailOptions {
   /** How far the mail has to come before the promise resolves with a signed receipt. */
   readonly receipt: WantedReceipt

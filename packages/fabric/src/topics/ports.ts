@@ -1,4 +1,4 @@
-// The publish and subscribe API (docs/guides/messaging.md).
+// The publish and subscribe API (docs/guides/messages/messaging.md).
 
 import type { AgentId } from '@myelin/identity'
 import type { DeliveryOptions, Received } from '../messages/message.ts'

@@ -1,4 +1,4 @@
-// The numbers of publications on the wire (docs/reference/session-protocol.md §15). A position says how
+// The numbers of publications on the wire (spec/session-protocol.md §15). A position says how
 // many publications of a sequence have gone before. Those that follow it at its priority count on from there.
 //
 //   position  0 ‖ has a publication(1) ‖ epoch(8) ‖ serial(6) ‖ count(6) ‖ number(6) ‖ excluded(6) ‖ publication

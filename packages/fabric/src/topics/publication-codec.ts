@@ -1,4 +1,4 @@
-// The encoding of publish and subscribe (docs/reference/session-protocol.md §15): the content of the types
+// The encoding of publish and subscribe (spec/session-protocol.md §15): the content of the types
 // `publication` and `subscriptions`.
 //
 //   publication    topic(u8 n, n) ‖ type(u8 n, n) ‖ payload

@@ -1,4 +1,4 @@
-// Values that JSON lacks, written as objects with one member (docs/reference/sdk-protocol.md#values).
+// Values that JSON lacks, written as objects with one member (spec/sdk-protocol.md#values).
 // What is written here is read as an equal value.
 
 import { base64Decode, base64Encode, isBytes, isJsonTooDeep, jsonDepthMax } from '@myelin/base'

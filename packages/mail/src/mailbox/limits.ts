@@ -11,7 +11,7 @@ export const mailBatchBytesMax = 512 * kib
 export const mailPage = { messagesMax: mailBatchMessagesMax, bytesMax: mailBatchBytesMax } as const
 /**
  * The same for mail that travels through intermediaries, which hand it over as one message:
- * machines with little memory accept no more (docs/reference/memory-limits.md).
+ * machines with little memory accept no more (docs/operations/resource-limits.md#memory-limits-under-attack).
  */
 export const mailBatchBytesCautious = 48 * kib
 /**

@@ -30,7 +30,7 @@ export interface MailOptions {
   readonly idempotencyKey?: string | undefined
   /** Gives up the mail when aborted. It may have been handled already. */
   readonly signal?: AbortSignal | undefined
-  /** The `traceparent` of the span that leads to the mail. The default is the active span (docs/guides/traces.md). */
+  /** The `traceparent` of the span that leads to the mail. The default is the active span (docs/guides/messages/traces.md). */
   readonly trace?: string | undefined
 }
 

@@ -1,4 +1,4 @@
-// The one reader of mail, groups and retained topics (docs/guides/readers.md). It waits, and loops.
+// The one reader of mail, groups and retained topics (docs/reference/messages.md#readers). It waits, and loops.
 // What it hands out, and what the ends of a message do, is up to its source.
 
 import { type Clock, withDeadline } from '@myelin/base'

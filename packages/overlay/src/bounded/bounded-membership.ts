@@ -1,5 +1,5 @@
 // The membership of a mesh of any size. A member keeps sessions with a few neighbours, and finds
-// others in a distributed hash table when it needs them (docs/guides/large-meshes.md).
+// others in a distributed hash table when it needs them (docs/guides/networks/large-meshes.md).
 //
 // Pure: clock, random numbers, signatures and connections are passed in.
 

@@ -242,7 +242,7 @@ export class Lifecycle {
   }
 }
 
-/** The text of a close frame begins with this word if a pool has made room (docs/reference/session-protocol.md). */
+/** The text of a close frame begins with this word if a pool has made room (spec/session-protocol.md). */
 function reasonOfClose(text: string): 'evicted' | undefined {
   return text.startsWith('evicted: ') ? 'evicted' : undefined
 }

@@ -1,4 +1,4 @@
-// The keys of encrypted datagrams (docs/reference/session-protocol.md §12). One secret serves one direction between
+// The keys of encrypted datagrams (spec/session-protocol.md §12). One secret serves one direction between
 // two agents, or one group, and moves forward in the same way as for records:
 //
 //   secret_n+1 = HKDF-Expand(secret_n, "myelin key update")

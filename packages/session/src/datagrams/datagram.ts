@@ -1,4 +1,4 @@
-// Encrypted datagrams (docs/reference/session-protocol.md §12). Each contains its counter, so datagrams may be lost,
+// Encrypted datagrams (spec/session-protocol.md §12). Each contains its counter, so datagrams may be lost,
 // repeated or reordered. A datagram for a group is encrypted once. Pure: any transport for
 // datagrams can carry them.
 //

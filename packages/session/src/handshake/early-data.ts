@@ -1,5 +1,5 @@
 // Early data (0-RTT): one message that travels in the first packet of a resumed session
-// (docs/reference/session-protocol.md §3.6, docs/decisions/0011). The initiator's settings travel with it, so that
+// (spec/session-protocol.md §3.6, design/decisions/0011). The initiator's settings travel with it, so that
 // the responder can answer at once:
 //
 //   hello(u16 length) · dataMax(u32) · streamDataMax(u32) · streamsMax(u32) · messageBytesMax(u32)

@@ -1,7 +1,7 @@
 // The handshake of two agents that have a ticket from their last session: Noise NNpsk0 with the
 // ticket's secret as the psk. It needs no signatures, static keys or KEM. The ephemeral keys
 // provide forward secrecy. The secret proves the peer's identity and brings the post-quantum
-// protection of the original handshake (docs/reference/session-protocol.md §3.5, docs/decisions/0011).
+// protection of the original handshake (spec/session-protocol.md §3.5, design/decisions/0011).
 //
 //   initiator                                         responder
 //   5 · ticket id · noise(hello)         ->           the ticket is spent once the hello has opened under it

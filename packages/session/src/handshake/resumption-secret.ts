@@ -1,4 +1,4 @@
-// What a session leaves for the next one between the same two agents (docs/reference/session-protocol.md §3.5). Both
+// What a session leaves for the next one between the same two agents (spec/session-protocol.md §3.5). Both
 // sides derive it, so it is never sent:
 //
 //   tickets             = HKDF-Expand(initiator's split key, "myelin tickets", 32) xor the same of the responder's

@@ -1,4 +1,4 @@
-// Larger records for the later parts of large messages (docs/reference/session-protocol.md, "Large
+// Larger records for the later parts of large messages (spec/session-protocol.md, "Large
 // records"). A receiver invites them with a note that earlier releases ignore, because the number of
 // the suite has no bit left for another extension.
 

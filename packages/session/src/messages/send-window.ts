@@ -2,7 +2,7 @@
 // session, where pings and urgent messages pass it, and not in the buffers of the system.
 //
 // Pings between the data serve as markers: a pong confirms everything before its ping, with a peer
-// of any release (docs/reference/session-protocol.md §7). The window is the delivery rate times the
+// of any release (spec/session-protocol.md §7). The window is the delivery rate times the
 // target. It shrinks only for a delay that persists, as in CoDel, so an outage or a pause of the
 // peer's process leaves it alone.
 

@@ -1,5 +1,5 @@
 // The peer's requests that this side has not finished, with what their caller says about them: a
-// deadline, credit for a streamed answer, a cancellation (docs/reference/session-protocol.md §6.1).
+// deadline, credit for a streamed answer, a cancellation (spec/session-protocol.md §6.1).
 //
 // The table belongs to one session, so a peer reaches only its own requests. Only a request makes an
 // entry, and it holds credit of the session for as long as the entry exists.

@@ -1,4 +1,4 @@
-// The trace contexts of messages (docs/reference/session-protocol.md, "Trace notes"). A context
+// The trace contexts of messages (spec/session-protocol.md, "Trace notes"). A context
 // travels ahead of its message, as credit for a request that the peer does not know yet, which an
 // agent without traces ignores. Sessions are the only carrier of the contexts of messages and mail,
 // so `carriesTraces` alone keeps them off anonymous paths.

@@ -1,5 +1,5 @@
 // A binding lets an ML-DSA key take part in handshakes without signing each one: it signs a static
-// ML-KEM key, once (docs/reference/session-protocol.md §3.10).
+// ML-KEM key, once (spec/session-protocol.md §3.10).
 //
 //   u16 length · ML-DSA key (SPKI) · vouch(64) · expires(u64) · ML-KEM-768 key(1,184) · u16 length · signature
 

@@ -1,4 +1,4 @@
-// The end of a handshake in which a side has shown a binding (docs/reference/session-protocol.md §3.10).
+// The end of a handshake in which a side has shown a binding (spec/session-protocol.md §3.10).
 // Each such side proves its ML-KEM key by decapsulating, as in KEMTLS:
 //
 //   [ciphertext] · finish                ->

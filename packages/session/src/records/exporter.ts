@@ -1,4 +1,4 @@
-// Derives secrets for other protocols from a session's handshake (docs/reference/session-protocol.md §4; after RFC
+// Derives secrets for other protocols from a session's handshake (spec/session-protocol.md §4; after RFC
 // 5705 and RFC 8446 §7.5):
 //
 //   exporter        = HKDF-Expand(initiator's split key, "myelin exporter", 32)

@@ -1,4 +1,4 @@
-// The suites that bring their own cipher or key derivation (docs/reference/session-protocol.md §4).
+// The suites that bring their own cipher or key derivation (spec/session-protocol.md §4).
 // They are given to a session in its abilities, so an agent that uses neither does not load them.
 
 import { utf8Encode } from '@myelin/base'

@@ -1,5 +1,5 @@
 // The two packets with which a session moves to a new connection, and the secret that proves them
-// (docs/reference/session-protocol.md §3.7):
+// (spec/session-protocol.md §3.7):
 //
 //   request   7 · id(16) · received bytes(u64) · tag(32)
 //   answer    received bytes(u64) · tag(32)

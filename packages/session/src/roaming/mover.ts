@@ -1,4 +1,4 @@
-// Moves a session to a new connection (docs/reference/session-protocol.md §3.7). The initiator dials again when its
+// Moves a session to a new connection (spec/session-protocol.md §3.7). The initiator dials again when its
 // connection breaks, and the responder finds the session by the id in the first packet. There is
 // one attempt. If it fails, the session ends with the error of the old connection. It also dials when
 // its connection is silent; that one then stays in use until the responder has answered on the new one.

@@ -1,4 +1,4 @@
-// A byte stream that outlives its connection (docs/reference/session-protocol.md §3.7). It counts what it receives
+// A byte stream that outlives its connection (spec/session-protocol.md §3.7). It counts what it receives
 // and keeps what it sends until the peer has acknowledged it. On a new connection both sides go on
 // with the first byte that the other lacks, so the session above notices only a pause.
 //

@@ -1,4 +1,4 @@
-// Derives the first secrets of lanes for one direction of a session (docs/reference/session-protocol.md §14). Lanes
+// Derives the first secrets of lanes for one direction of a session (spec/session-protocol.md §14). Lanes
 // arrive in any order, so the secret from which a lane's secret is derived has to stay until that
 // lane has arrived. A secret for several lanes is split and wiped as soon as one of them is needed.
 // So the secret of a lane that has begun cannot be derived again, even with a copy of the session's

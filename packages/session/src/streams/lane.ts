@@ -1,5 +1,5 @@
 // A lane: a byte stream beside the main one that carries the frames of a single stream, with keys
-// of its own. So a lost packet of one stream does not delay the others (docs/reference/session-protocol.md, "Lanes").
+// of its own. So a lost packet of one stream does not delay the others (spec/session-protocol.md, "Lanes").
 // It begins with an unencrypted packet that names the stream. That id is part of the keys, so
 // records cannot be moved to another lane.
 

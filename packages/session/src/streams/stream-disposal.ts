@@ -1,4 +1,4 @@
-// What `await using` does to a stream that was not finished (docs/guides/streams.md).
+// What `await using` does to a stream that was not finished (docs/guides/messages/streams.md).
 //
 // Disposal cannot see whether its block has thrown, and a reader must not take a part for the whole.
 // So the stream is reset, unless the program has only read it, and to its end.

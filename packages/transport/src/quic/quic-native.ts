@@ -1,6 +1,6 @@
 // Loads the package @chainsafe/libp2p-quic, of which only the native layer (quinn and rustls) is
 // used. It is an optional dependency, which is loaded when the first stream is dialled or accepted.
-// docs/decisions/0010-quic.md explains this choice and its limits.
+// design/decisions/0010-quic.md explains this choice and its limits.
 
 import { generateKeyPairSync } from 'node:crypto'
 import { multiaddr } from '@multiformats/multiaddr'

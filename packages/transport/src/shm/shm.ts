@@ -1,7 +1,7 @@
 // Shared memory between two processes of one user on one Linux machine: /shm/<percent-encoded
 // path>. They connect through the socket file at that path, which has mode 0600 as for ipc. The
 // memory itself has no name. shm-native.ts creates the memory, shm-handshake.ts sets it up between
-// the processes, and shm-ring.ts defines its content. docs/decisions/0007-shared-memory.md has the
+// the processes, and shm-ring.ts defines its content. design/decisions/0007-shared-memory.md has the
 // reasons.
 
 import { connect, type Socket } from 'node:net'

@@ -1,4 +1,4 @@
-// The rule for the values of programs (docs/reference/values.md): `toJSON` is called, undefined fields
+// The rule for the values of programs (docs/reference/messages.md#values): `toJSON` is called, undefined fields
 // are left out, and whatever else would arrive changed is refused with the path of its field.
 
 import { isBytes, isPlainObject } from '@myelin/base'

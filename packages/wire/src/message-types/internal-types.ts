@@ -1,5 +1,5 @@
 // The message types that the library itself uses, for example for acknowledged messages
-// (docs/reference/session-protocol.md §8) and for replacing sessions. Their numbers are fixed like those of the
+// (spec/session-protocol.md §8) and for replacing sessions. Their numbers are fixed like those of the
 // built-in types. Applications cannot send, handle or register them.
 
 /**
@@ -10,22 +10,22 @@ export const deliveryTypeName = 'delivery'
 export const deliveryAckTypeName = 'delivery-ack'
 /** A request which says that nothing new follows in this session. */
 export const handoverTypeName = 'handover'
-/** Negotiates channels and groups of datagrams (docs/reference/session-protocol.md §12). */
+/** Negotiates channels and groups of datagrams (spec/session-protocol.md §12). */
 export const datagramControlTypeName = 'datagram-control'
-/** A request with an access token that gives its sender rights (docs/guides/permissions.md). */
+/** A request with an access token that gives its sender rights (docs/guides/access/permissions.md). */
 export const accessTypeName = 'access'
-/** A request with durable mail. The answer is signed receipts (docs/guides/mail.md). */
+/** A request with durable mail. The answer is signed receipts (docs/guides/messages/mail.md). */
 export const mailTypeName = 'mail'
 /** Signed receipts: the answer to a batch of mail, or a mail that returns them later. */
 export const mailReceiptsTypeName = 'mail-receipts'
-/** A message to all subscribers of a topic (docs/reference/session-protocol.md §15). */
+/** A message to all subscribers of a topic (spec/session-protocol.md §15). */
 export const publicationTypeName = 'publication'
 /** A request with the topics to which its sender subscribes. */
 export const subscriptionsTypeName = 'subscriptions'
 
 /**
  * The other members of the swarm that the receiver has joined with a token of the sender
- * (docs/reference/session-protocol.md §8).
+ * (spec/session-protocol.md §8).
  */
 export const introductionsTypeName = 'introductions'
 

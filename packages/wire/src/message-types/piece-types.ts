@@ -1,5 +1,5 @@
 // The pieces of a message above the packet limit have the type of that message with a suffix
-// (docs/reference/sdk-protocol.md, "Tensors in pieces"). It is no valid name, so no program can
+// (spec/sdk-protocol.md, "Tensors in pieces"). It is no valid name, so no program can
 // register it, and mail, publications and envelopes cannot have it.
 
 const suffix = '+pieces'

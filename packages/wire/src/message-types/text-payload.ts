@@ -1,5 +1,5 @@
 // Text from a program that does not know whether the receiver reads its type as JSON or as bytes
-// (docs/reference/sdk-protocol.md, "Text"). It is plain UTF-8. If it could be taken for JSON, a mark
+// (spec/sdk-protocol.md, "Text"). It is plain UTF-8. If it could be taken for JSON, a mark
 // of white space follows it, which a JSON parser of an older agent skips.
 
 import { utf8Decode } from '@myelin/base'

@@ -56,7 +56,7 @@ export const fipsRelations: readonly Relation<Configuration>[] = Object.entries(
     paths: [path],
     holds: (configuration) => !configuration.crypto?.isFips || !isAsked(configuration),
     problem: `asks for ${what}, which FIPS mode does not have`,
-    expected: 'a value that docs/guides/fips.md allows',
+    expected: 'a value that docs/guides/access/fips.md allows',
   }),
 )
 

@@ -50,7 +50,7 @@ export interface DiscoverySnapshot {
   readonly ways: readonly { readonly name: DiscoveryName; readonly problem: string | undefined }[]
 }
 
-/** The agents that this one has found (docs/guides/peer-discovery.md). */
+/** The agents that this one has found (docs/guides/networks/peer-discovery.md). */
 export interface AgentDiscovery {
   /** The agents that are known to be available, connected or not. */
   snapshot(): DiscoverySnapshot

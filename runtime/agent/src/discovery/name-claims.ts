@@ -1,4 +1,4 @@
-// Decides which agent a name stands for (docs/concepts/connections.md#names).
+// Decides which agent a name stands for (docs/reference/networks.md#names).
 //
 // A name that the operator gave stands for its key alone. Any other is a claim. Of several claimants,
 // the one that has held the name here keeps it until it is removed. Only within the own mesh does a name

@@ -23,7 +23,7 @@ import { isOffInFipsMode } from './feature-list.ts'
 import { typeNamesOf } from './name-conflicts.ts'
 import { type SharedHost, Slot } from './slot.ts'
 
-/** The features of an agent: the built-in ones, and those that `createAgent` was given (docs/guides/writing-a-feature.md). */
+/** The features of an agent: the built-in ones, and those that `createAgent` was given (docs/guides/programs/writing-a-feature.md). */
 export interface AgentFeatures {
   /** The names of all features, and whether each is loaded. */
   list(): readonly { readonly name: string; readonly isOpen: boolean }[]

@@ -67,7 +67,7 @@ export function requireApart(features: readonly AnyFeature[]): void {
     const vague = stores.find((store) => !isDeclaredWhole(store))
     if (vague !== undefined)
       throw featureFault(
-        `the store "${vague.path}" of the feature "${name}" needs "writers", "save" and "restore"; see docs/guides/writing-a-feature.md`,
+        `the store "${vague.path}" of the feature "${name}" needs "writers", "save" and "restore"; see docs/guides/programs/writing-a-feature.md`,
       )
     for (const other of features.slice(0, at)) {
       const shared = sharedBy(feature, other)

@@ -24,7 +24,7 @@ export interface TrustedPeer {
 }
 
 export interface CreateAgentOptions extends PartialConfiguration {
-  /** Features of your own, which the agent runs beside the built-in ones (docs/guides/writing-a-feature.md). */
+  /** Features of your own, which the agent runs beside the built-in ones (docs/guides/programs/writing-a-feature.md). */
   readonly features?: readonly AnyFeature[] | undefined
   readonly passphrase?: string | undefined
   /** Written to the trust store, beside what it holds. */

@@ -58,7 +58,7 @@ export interface AgentSecurity {
   withdraw(invitation: string): Promise<boolean>
   /** The signed peer record of the agent, with its addresses. */
   record(): PeerRecord
-  /** What an auditor asks of the agent, signed by it (docs/reference/compliance.md). */
+  /** What an auditor asks of the agent, signed by it (spec/compliance.md). */
   evidence(): Promise<SignedEvidence>
   /** Signs a statement as this agent. Others check it with `verifyStatement`, for the same purpose only. */
   sign(purpose: string, statement: Uint8Array): Promise<Uint8Array>
@@ -92,13 +92,13 @@ interface OwnTypes {
 export interface OwnNetwork {
   /** The agents that this one has found, by all ways of finding agents. */
   readonly discovery: AgentDiscovery
-  /** Asks which agents serve which topics and message types (docs/guides/anycast.md). */
+  /** Asks which agents serve which topics and message types (docs/guides/messages/anycast.md). */
   services(options?: ServicesOptions): Promise<Services>
-  /** Mail for agents that are away (docs/guides/relays-and-brokers.md). */
+  /** Mail for agents that are away (docs/guides/messages/mail.md#use-a-relay). */
   readonly relay: AgentRelay | undefined
-  /** The libp2p node (docs/guides/libp2p.md). */
+  /** The libp2p node (docs/guides/networks/transports.md#libp2p). */
   readonly libp2p: P2PNode | undefined
-  /** Peers that speak only the neural network protocol (docs/reference/neural-network-protocol.md). Throws `NODE_CERTIFICATE` without a certificate for it. */
+  /** Peers that speak only the neural network protocol (spec/neural-network-protocol.md). Throws `NODE_CERTIFICATE` without a certificate for it. */
   readonly nnp: NnpEndpoint
 }
 

@@ -1,4 +1,4 @@
-// Lists who serves what (docs/guides/anycast.md). Each agent tells a peer only the types that this peer
+// Lists who serves what (docs/guides/messages/anycast.md). Each agent tells a peer only the types that this peer
 // may send it. Peers with which an agent hides that it talks are neither asked nor listed.
 
 import { type Clock, MyelinError, withDeadline } from '@myelin/base'

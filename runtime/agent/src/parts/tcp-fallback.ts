@@ -1,4 +1,4 @@
-// Moves a session from QUIC to TCP when QUIC cannot keep up with its messages (docs/guides/quic.md). Both
+// Moves a session from QUIC to TCP when QUIC cannot keep up with its messages (docs/guides/networks/transports.md#quic). Both
 // implementations of QUIC take every lost packet for congestion, which leaves about 0.6 MB/s at a
 // round trip of 20 ms and 1 % loss. TCP does better only with BBR, so nothing moves unless the
 // system uses that. Myelin selects no congestion control itself: the new connection shares a link

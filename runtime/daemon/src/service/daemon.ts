@@ -70,7 +70,7 @@ export interface DaemonOptions {
 
 export interface Daemon extends AsyncDisposable {
   readonly agent: NodeAgent
-  /** The door for commands and programs (docs/reference/sdk-protocol.md). */
+  /** The door for commands and programs (spec/sdk-protocol.md). */
   readonly door: Door
   /**
    * Applies the settings that can change at run time, and returns those that cannot. Throws

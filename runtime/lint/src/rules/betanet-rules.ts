@@ -1,5 +1,5 @@
 // The rules about the protocol of HTX, and the 13 items of Betanet 1.1 §11. An item passes only if
-// the settings and a trial of the installed code show all of it. If docs/evidence/htx.md waives a part
+// the settings and a trial of the installed code show all of it. If design/evidence/htx.md waives a part
 // of it, it is waived at best.
 
 import { ownVersion } from '@myelin/base'
@@ -11,7 +11,7 @@ import * as trials from './htx-trials.ts'
 import { usesHtx } from './privacy-rules.ts'
 
 const reinstall = 'Install Myelin again, and report this if it stays.'
-const seeGuide = 'See docs/guides/https-camouflage.md.'
+const seeGuide = 'See docs/guides/hiding/https-camouflage.md.'
 
 export const htxRules: readonly Rule[] = Object.entries({
   'frame-structure': ['writes the head of a frame wrongly', trials.frameStructure],

@@ -57,10 +57,10 @@ test('the table of roles in the manual has the rights that are tried here', () =
   const tried = [...Object.values(admissions).map(({ role }) => role), 'guest']
   const table = rolesTable(Object.keys(defaultPolicy).filter((role) => tried.includes(role)))
   const page = readFileSync(
-    new URL('../../../../docs/guides/permissions.md', import.meta.url),
+    new URL('../../../../docs/guides/access/permissions.md', import.meta.url),
     'utf8',
   )
-  assert.ok(page.includes(table), `docs/guides/permissions.md needs this table:\n${table}`)
+  assert.ok(page.includes(table), `docs/guides/access/permissions.md needs this table:\n${table}`)
 })
 
 async function assertNothing(parties: Parties) {

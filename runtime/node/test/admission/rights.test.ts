@@ -1,4 +1,4 @@
-// Names, loans and networks: what an agent takes a peer for, and what others can give it (docs/guides/permissions.md).
+// Names, loans and networks: what an agent takes a peer for, and what others can give it (docs/guides/access/permissions.md).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

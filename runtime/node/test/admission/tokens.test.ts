@@ -1,4 +1,4 @@
-// A join token is good for one use, whoever shows it and however (docs/guides/permissions.md).
+// A join token is good for one use, whoever shows it and however (docs/guides/access/permissions.md).
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

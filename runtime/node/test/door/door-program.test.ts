@@ -1,4 +1,4 @@
-// Streams, credit and answers at the door (docs/reference/sdk-protocol.md). Frames that are sent together arrive
+// Streams, credit and answers at the door (spec/sdk-protocol.md). Frames that are sent together arrive
 // in one chunk here, which no socket promises.
 
 import assert from 'node:assert/strict'

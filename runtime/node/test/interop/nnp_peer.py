@@ -1,5 +1,5 @@
 """A peer that speaks the neural network protocol and nothing else, written from the byte layout in
-docs/reference/neural-network-protocol.md.
+spec/neural-network-protocol.md.
 
 Arguments: port, network, file with key and certificate chain, file with the authority. Prints one line of
 JSON for each packet that it receives. Needs nothing but Python's own library.

@@ -1,4 +1,4 @@
-"""A second implementation of the session protocol, written from docs/reference/session-protocol.md:
+"""A second implementation of the session protocol, written from spec/session-protocol.md:
 joins by token, asks, answers.
 
 Reads a join token from the standard input. Arguments: the number of the Noise pattern (1 XKhfs, 2 XXhfs)

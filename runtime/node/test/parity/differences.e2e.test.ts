@@ -1,4 +1,4 @@
-// The differences that docs/guides/attaching.md lists. Each has to fail the type check, and at run time.
+// The differences that docs/reference/programs.md#differences-from-createagent lists. Each has to fail the type check, and at run time.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

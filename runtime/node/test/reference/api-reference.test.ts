@@ -56,7 +56,7 @@ test('the reference lists each member of an agent, and each that it lists exists
 
 test('the guides are there: architecture, performance, security, threats, and examples that run', () => {
   verifies('R167', 'R288')
-  for (const page of ['ARCHITECTURE', 'SECURITY', 'THREAT_MODEL', 'docs/evidence/performance'])
+  for (const page of ['ARCHITECTURE', 'SECURITY', 'THREAT_MODEL', 'design/evidence/performance'])
     assert.ok(text(`${page}.md`).length > 1_000, page)
   for (const name of ['configurations.e2e', 'own-transport', 'phones.sim'])
     assert.ok(existsSync(join(root, `lab/examples/test/${name}.test.ts`)), name)

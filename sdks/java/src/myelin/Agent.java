@@ -15,7 +15,7 @@ import java.util.function.Function;
 /**
  * An agent that identifies itself, finds others and talks to them, encrypted from end to end. The work is done
  * in another process, the command myelin. Operations return at once; their futures fail with a
- * {@link MyelinException}. Their options are those of docs/reference/sdk-protocol.md. Cancelling the future of a
+ * {@link MyelinException}. Their options are those of spec/sdk-protocol.md. Cancelling the future of a
  * request or call cancels that operation.
  */
 public final class Agent implements AutoCloseable {
@@ -252,7 +252,7 @@ public final class Agent implements AutoCloseable {
         return call("join", Map.of("token", token)).thenApply(result -> null);
     }
 
-    /** Calls a method of the agent, such as status, peers or vault-get; docs/reference/sdk-protocol.md lists them. */
+    /** Calls a method of the agent, such as status, peers or vault-get; spec/sdk-protocol.md lists them. */
     public CompletableFuture<Map<String, Object>> call(String method, Map<String, Object> parameters) {
         return links.call(method, parameters);
     }

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A frame of the protocol that docs/reference/sdk-protocol.md specifies. */
+/** A frame of the protocol that spec/sdk-protocol.md specifies. */
 record Frame(int op, int flags, int id, int number, String peer, String type, String options, byte[] payload) {
     static final int HELLO = 1, ANSWER = 2, FAIL = 3, CLOSE = 4, CREDIT = 5, MESSAGE = 6, REQUEST = 7, LISTEN = 8,
             ACCEPT = 9, SUBSCRIBE = 10, INBOX = 11, HEAR = 12, PUBLISH = 13, STREAM = 14, DATA = 15, END = 16, CALL = 17,

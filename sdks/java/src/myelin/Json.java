@@ -8,7 +8,7 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The values of jobs, vaults and other methods as JSON. docs/reference/values.md lists them. */
+/** The values of jobs, vaults and other methods as JSON. docs/reference/messages.md#values lists them. */
 public final class Json {
     /** The size of a frame is the limit of texts and keys. */
     private static final StreamReadConstraints LIMITS = StreamReadConstraints.builder()

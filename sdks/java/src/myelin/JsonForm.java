@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Converts between values and the maps, lists and scalars of their JSON (docs/reference/sdk-protocol.md, "Values"). */
+/** Converts between values and the maps, lists and scalars of their JSON (spec/sdk-protocol.md, "Values"). */
 final class JsonForm {
     private static final Set<String> TAGS = Set.of("$bytes", "$integer", "$float", "$msgpack", "$object");
     private static final int DEPTH_MAX = 256;

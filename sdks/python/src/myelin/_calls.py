@@ -1,4 +1,4 @@
-"""The methods of features, with MessagePack in both directions (docs/reference/sdk-protocol.md)."""
+"""The methods of features, with MessagePack in both directions (spec/sdk-protocol.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Applies a contract to the messages that a program sends and receives (docs/guides/contracts.md)."""
+"""Applies a contract to sent and received messages (docs/guides/messages/contracts.md)."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
-"""JSON that reads back equal (docs/reference/values.md). The ``json`` module alone would turn tuples into
-lists and keys into texts, and would write ``NaN``, which other languages cannot read."""
+"""JSON that reads back equal (docs/reference/messages.md#values). The ``json`` module alone would turn
+tuples into lists and keys into texts, and would write ``NaN``, which other languages cannot read."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The frames of the door (docs/reference/sdk-protocol.md), as an asyncio protocol. Payloads of small frames
+"""The frames of the door (spec/sdk-protocol.md), as an asyncio protocol. Payloads of small frames
 are slices of what was read; a large payload gets memory of its own, aligned for arrays, and is read into it.
 """
 

@@ -1,4 +1,4 @@
-"""Requests that can be cancelled, and answers in parts (docs/reference/sdk-protocol.md)."""
+"""Requests that can be cancelled, and answers in parts (spec/sdk-protocol.md)."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 """Which programs call a stage, and when one has ended. Each keeps a streamed request open, which its agent
-cancels when the program ends (docs/reference/sdk-protocol.md, "Stages")."""
+cancels when the program ends (spec/sdk-protocol.md, "Stages")."""
 
 from __future__ import annotations
 

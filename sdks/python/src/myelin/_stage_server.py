@@ -1,4 +1,4 @@
-"""Answers the calls to a stage (docs/reference/sdk-protocol.md, "Stages"). Each call has an id, and runs at
+"""Answers the calls to a stage (spec/sdk-protocol.md, "Stages"). Each call has an id, and runs at
 most once however often it arrives."""
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Tensors beside other values, as a safetensors file (docs/reference/sdk-protocol.md, "Tensors").
+"""Tensors beside other values, as a safetensors file (spec/sdk-protocol.md, "Tensors").
 
 Its metadata has the value as JSON, with null for each tensor, and the path of each tensor in it."""
 

@@ -1,5 +1,5 @@
 """Messages in pieces: their format, and the memory that a program holds for them
-(docs/reference/sdk-protocol.md, "Tensors in pieces"). The time is passed in."""
+(spec/sdk-protocol.md, "Tensors in pieces"). The time is passed in."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Weights travel in streams that go on where the last one ended (docs/reference/session-protocol.md)."""
+"""Weights travel in streams that go on where the last one ended (spec/session-protocol.md)."""
 
 from __future__ import annotations
 

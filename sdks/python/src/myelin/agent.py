@@ -440,7 +440,7 @@ class Agent:
         return cast(Peer, await self.call("join", token=token, roles=roles and list(roles)))
 
     async def call(self, /, method: str, **params: Any) -> Any:
-        """Calls a method of docs/reference/sdk-protocol.md."""
+        """Calls a method of spec/sdk-protocol.md."""
         return await self.link.json(method, params)
 
 

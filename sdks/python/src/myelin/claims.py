@@ -1,4 +1,5 @@
-"""Claims: names that one agent has at a time, and budgets that are spent once (docs/guides/claims.md)."""
+"""Claims: names that one agent has at a time, and budgets that are spent once
+(docs/guides/state/claims.md)."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 """Clusters: values, locks and decisions that several agents agree on
-(docs/guides/consensus-clusters.md)."""
+(docs/guides/state/consensus-clusters.md)."""
 
 from __future__ import annotations
 

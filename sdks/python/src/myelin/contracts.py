@@ -1,4 +1,5 @@
-"""Contracts: the types of the input and the output of a message type or a queue (docs/guides/contracts.md).
+"""Contracts: the types of the input and the output of a message type or a queue
+(docs/guides/messages/contracts.md).
 
 A sender checks a value and sends its declared fields, those of a model as JSON. Only the receiver uses the
 parsed value. Pydantic is imported when the first contract with a type is made.

@@ -1,4 +1,4 @@
-"""``agent.dead_letters``: mail that has ended without being handled (docs/guides/mail.md)."""
+"""``agent.dead_letters``: mail that has ended without being handled (docs/guides/messages/mail.md)."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 """Lists, texts and maps that merge: Yjs documents in a vault, with the package pycrdt
-(docs/guides/vault-documents.md).
+(docs/guides/state/vault-documents.md).
 
 ::
 

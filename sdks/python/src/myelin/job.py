@@ -1,5 +1,5 @@
-"""The handle of a job (docs/guides/jobs.md). It holds no state of the job, so any number of handles can
-exist, in any program, and they work again when ``start`` has followed the loss of the agent."""
+"""The handle of a job (docs/guides/jobs/queues.md). It holds no state of the job, so any number of
+handles can exist, in any program, and they work again when ``start`` has followed the loss of the agent."""
 
 from __future__ import annotations
 

@@ -1,4 +1,5 @@
-"""Jobs: long work that streams its output, can be cancelled and survives restarts (docs/guides/jobs.md).
+"""Jobs: long work that streams its output, can be cancelled and survives restarts
+(docs/guides/jobs/queues.md).
 Times are in seconds. ``at`` names where a queue lives; the default is the setting ``jobs.at``, or this agent.
 """
 

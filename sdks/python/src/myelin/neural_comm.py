@@ -205,7 +205,7 @@ def _chosen(option: str, value: str, choices: Mapping[str, Any]) -> Any:
 
 
 def _mesh_key(secret: bytes) -> str:
-    """The text of a mesh key (docs/reference/session-protocol.md) whose seed is derived from the secret."""
+    """The text of a mesh key (spec/session-protocol.md) whose seed is derived from the secret."""
     seed = hashlib.sha256(b"myelin secure channel 1" + secret).digest()
     body = b"\x01" + seed
     checksum = hashlib.sha256(body).digest()[:4]

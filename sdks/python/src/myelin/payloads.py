@@ -28,9 +28,9 @@ BUILT_IN = frozenset(
         "discovery",
     )
 )
-"""Message types whose payload is a MessagePack map with the fields of docs/reference/session-protocol.md."""
+"""Message types whose payload is a MessagePack map with the fields of spec/session-protocol.md."""
 
-# Text that could be taken for JSON ends with a mark (docs/reference/sdk-protocol.md, "Text").
+# Text that could be taken for JSON ends with a mark (spec/sdk-protocol.md, "Text").
 _TEXT_MARK = " \t\t \t  \t\t\t \t   \t"
 _JSON_START = re.compile(r'[ \t\r\n\ufeff]*(?:["[{]|\Z)')
 _JSON_WORD = re.compile(r"[ \t\r\n\ufeff]*(?:-?[0-9][0-9.eE+-]*|true|false|null|NaN|-?Infinity)[ \t\r\n]*")

@@ -33,8 +33,8 @@ class JobMessage:
 
 
 class RunningJob:
-    """One run of a job's handler. Its steps and waits (docs/guides/workflows.md) block in a plain function,
-    and have to be awaited in an ``async`` one. Each needs a name that is unique in its job."""
+    """One run of a job's handler. Its steps and waits (docs/guides/jobs/workflows.md) block in a plain
+    function, and have to be awaited in an ``async`` one. Each needs a name that is unique in its job."""
 
     __slots__ = (
         *("_facts", "_reports", "_result", "_steps"),

@@ -17,7 +17,7 @@ from .errors import MyelinError, Refused
 log = logging.getLogger("myelin")
 
 PART_BYTES = 1 << 18
-# The failure numbers of docs/reference/session-protocol.md.
+# The failure numbers of spec/session-protocol.md.
 _HANDLER_FAILED, _HANDLER_REFUSED = 1, 7
 
 

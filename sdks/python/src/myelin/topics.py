@@ -1,4 +1,5 @@
-"""Retained topics, from which a reader resumes after a restart (docs/guides/retained-topics.md)."""
+"""Retained topics, from which a reader resumes after a restart
+(docs/guides/messages/topics.md#retain-a-topic)."""
 
 from __future__ import annotations
 

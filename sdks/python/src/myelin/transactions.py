@@ -1,4 +1,4 @@
-"""The transactions of a vault (docs/reference/vault-values.md)."""
+"""The transactions of a vault (docs/reference/state.md#values-in-vaults)."""
 
 from __future__ import annotations
 

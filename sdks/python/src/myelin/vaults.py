@@ -1,5 +1,5 @@
 """Vaults: keys and values that several agents share, and change without a connection
-(docs/guides/crdt-vaults.md)."""
+(docs/guides/state/crdt-vaults.md)."""
 
 from __future__ import annotations
 

@@ -29,7 +29,7 @@ export interface DoorCluster
     Pick<ClusterListeners, 'watch'> {
   /** Votes on the proposals of a topic with a callback. Only one program of an agent can do so for a topic. */
   judge(topic: string, callback: Voter): Disposable
-  /** Reads each change of the values in order, or a reset (docs/guides/watching.md). */
+  /** Reads each change of the values in order, or a reset (docs/reference/state.md#watching). */
   changes(options?: ChangesOptions): AsyncGenerator<ClusterChange>
 }
 

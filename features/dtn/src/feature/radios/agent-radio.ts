@@ -29,7 +29,7 @@ export interface HeardAgent {
   readonly sleeps: boolean
 }
 
-/** An agent's part in a BitChat mesh (docs/guides/bluetooth-mesh.md). */
+/** An agent's part in a BitChat mesh (docs/guides/networks/delay-tolerant-networking.md#bluetooth-mesh-bitchat). */
 export interface AgentRadio extends AsyncDisposable {
   /** Returns the agents within reach. */
   heard(): readonly HeardAgent[]

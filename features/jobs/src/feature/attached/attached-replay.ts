@@ -1,5 +1,5 @@
 // The `Replay` of a run as an attached program uses it: by calls of `job-step`
-// (docs/reference/sdk-steps.md). It reads the stored calls first, and so answers those for finished
+// (spec/sdk-steps.md). It reads the stored calls first, and so answers those for finished
 // steps and sleeps without a round trip.
 
 import { describeError, emptyBytes, isDate } from '@myelin/base'

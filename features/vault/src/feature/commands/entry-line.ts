@@ -1,5 +1,5 @@
 // An entry as one line of JSON, which "vault export" writes and "vault import" reads
-// (docs/reference/vault-values.md).
+// (docs/reference/state.md#values-in-vaults).
 
 import { isDeepStrictEqual } from 'node:util'
 import { base64urlDecode, base64urlEncode, utf8Encode } from '@myelin/base'

@@ -1,5 +1,5 @@
 // The rules for issuing certificates and revocation lists, in addition to those for a valid path.
-// docs/reference/certificate-rules.md says which rule applies where.
+// spec/certificate-rules.md says which rule applies where.
 
 /**
  * The set of rules that certificates must meet.

@@ -1,4 +1,4 @@
-// The messages that two ports exchange beside QUIC, on the same UDP port (docs/reference/session-protocol.md §24).
+// The messages that two ports exchange beside QUIC, on the same UDP port (spec/session-protocol.md §24).
 // Their first byte lacks the bit that all packets of QUIC have (RFC 9000 §17.2, "fixed bit"):
 //
 //   mark      15 · 0 · "my" · cookie(16)            the last 20 bytes of a client's first packets

@@ -34,7 +34,7 @@ export async function voidByUnknownCallers(facts: SettingFacts): Promise<VoidSet
       reason: `on the real addresses of callers behind the web server${isIP(proxy) ? ` at ${proxy}` : ''}, because they are unknown; ${isRefused ? 'such callers are refused' : 'they share the rate of one network'}`,
       mend: isListed
         ? 'let that server set X-Forwarded-For, and give agents on its machine a listener with TCP or a Unix socket'
-        : `if that server is yours, let it set X-Forwarded-For, and add ${proxy} to access.trustedProxies; see docs/guides/company-networks.md`,
+        : `if that server is yours, let it set X-Forwarded-For, and add ${proxy} to access.trustedProxies; see docs/guides/networks/company-networks.md`,
     })
   } else if (
     hasOnlyLocalCallers(configuration) &&

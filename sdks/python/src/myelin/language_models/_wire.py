@@ -1,4 +1,4 @@
-"""The messages between callers and stages (docs/reference/sdk-protocol.md, "Layers of language models")."""
+"""The messages between callers and stages (spec/sdk-protocol.md, "Layers of language models")."""
 
 from __future__ import annotations
 
