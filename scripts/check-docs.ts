@@ -47,9 +47,12 @@ const foreignSettings = [
 ]
 const pages = [
   ...globSync('*.md'),
-  ...globSync('{docs,examples,lab,{packages,features,integrations,runtime,apps,sdks}/*}/**/*.md', {
-    exclude: (path) => path.includes('node_modules'),
-  }),
+  ...globSync(
+    '{docs,spec,design,examples,lab,{packages,features,integrations,runtime,apps,sdks}/*}/**/*.md',
+    {
+      exclude: (path) => path.includes('node_modules'),
+    },
+  ),
 ]
 
 const printed = printTables()
@@ -133,7 +136,9 @@ function* checkComments(): Generator<string> {
   for (const source of globSync(
     '{packages,features,integrations,runtime,apps,lab}/*/src/**/*.ts',
   )) {
-    const named = readFileSync(source, 'utf8').matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)
+    const named = readFileSync(source, 'utf8').matchAll(
+      /\b((?:docs|spec|design)\/[\w/-]+\.md)(?:#([\w-]+))?/g,
+    )
     for (const [, page = '', heading] of named) {
       if (!existsSync(page)) yield `${source} names ${page}: no such file`
       else if (heading !== undefined && !headingsOf(page).has(heading))

@@ -15,7 +15,7 @@ const copies: readonly (readonly [files: string, before: RegExp])[] = [
   ['sdks/java/pom.xml', /^ {2}<version>/],
   ['plugins/*/.*-plugin/plugin.json', /"version": "/],
   ['deploy/{Dockerfile,**/*.yaml}', /\bmyelin:/],
-  ['{README.md,docs/**/*.md,{examples,sdks}/*/README.md}', /\bmyelin-/],
+  ['{README.md,{docs,spec,design}/**/*.md,{examples,sdks}/*/README.md}', /\bmyelin-/],
   ['README.md', /This is version /],
 ]
 const number = /\d+\.\d+\.\d+/

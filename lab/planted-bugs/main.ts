@@ -31,7 +31,16 @@ import { type PlantedBug, plantedBugs } from './list.ts'
 import { patchedSources, savePatch } from './patches.ts'
 
 const root = resolve(import.meta.dirname, '../..')
-const copied = [...libraryFolders, 'apps', 'examples', 'lab', 'scripts', 'docs', 'requirements.ts']
+const pageFolders = ['docs', 'spec', 'design']
+const copied = [
+  ...libraryFolders,
+  ...pageFolders,
+  'apps',
+  'examples',
+  'lab',
+  'scripts',
+  'requirements.ts',
+]
 const settings = ['package.json', 'tsconfig*.json', 'layers.json']
 const leftOut = /(?:^|\/)(?:node_modules|dist|\.git)(?:\/|$)|\.tsbuildinfo$/
 /** A bug that makes its finder run for so long is found, too: as a hang. */

@@ -1,6 +1,6 @@
 // The names that the samples of the manual import, with which the API pages begin.
 
-const guide = /^(?:README\.md|docs\/(?!decisions|evidence))/
+const guide = /^(?:README\.md|docs\/|spec\/)/
 const imports = /\bimport (?:type )?\{([^}]*)\} from ['"](myelin[\w/-]*)['"]/g
 
 /** `pages` has the text of each page by its path. Returns the names by entry point, the most used first. */

@@ -56,7 +56,11 @@ export function optionCalls(root: string, isLeftOut: (path: string) => boolean):
 
 function publicExports(root: string, entries: readonly EntryPoint[], project: Project): Step[] {
   const { checker, program } = project
-  const pages = ['README.md', 'docs/{start,guides,concepts,operations,reference}/*.md']
+  const pages = [
+    'README.md',
+    'docs/{start,guides,concepts,operations,reference}/**/*.md',
+    'spec/*.md',
+  ]
   const manual = globSync(pages, { cwd: root })
     .filter((page) => !page.endsWith('stability.md'))
     .map((page) => readFileSync(join(root, page), 'utf8'))

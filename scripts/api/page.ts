@@ -177,7 +177,10 @@ export class PageWriter {
               )
               .replace(/^@see /gm, 'See ')
               .replace(/^@experimental (.*)/gm, '\n*Experimental. $1*')
-              .replace(/(?<![\w/])docs\/([\w/-]+\.md(?:#[\w-]+)?)/g, '[docs/$1](../../$1)'),
+              .replace(
+                /(?<![\w/])(?:docs|spec|design)\/[\w/-]+\.md(?:#[\w-]+)?/g,
+                '[$&](../../../$&)',
+              ),
       )
       .join('')
   }

@@ -1,4 +1,5 @@
 // The manual as the site and the package carry it: README.md, the pages under docs/, and every page that those link to.
+// Only the site has the background, which is spec/ and design/.
 
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs'
 import { join, posix, sep } from 'node:path'
@@ -17,30 +18,40 @@ const codeOrLink =
   /^ *(`{3,})[\s\S]*?^ *\1|(!?)\[((?:`[^`\n]*`|!\[[^\]]*\]\([^)]*\)|[^[\]`])*)\]\(([^)#\s]*)(#[^)\s]*)?\)|`[^`\n]*`/gm
 
 /** The text of each page, by its path from the root. */
-export function readManual(root: string): Map<string, string> {
-  const docs = globSync('docs/**/*.md', { cwd: root }).map((path) => path.replaceAll(sep, '/'))
-  const paths = new Set(['README.md', ...docs.sort()])
+export function readManual(
+  root: string,
+  { hasBackground }: { readonly hasBackground: boolean },
+): Map<string, string> {
+  const isWanted = (path: string): boolean => hasBackground || !isBackground(path)
+  const found = globSync('{docs,spec,design}/**/*.md', { cwd: root })
+  const own = found.map((path) => path.replaceAll(sep, '/')).filter(isWanted)
+  const paths = new Set(['README.md', ...own.sort()])
   const pages = new Map<string, string>()
   // A set also visits what is added meanwhile.
   for (const page of paths) {
     const text = readFileSync(join(root, page), 'utf8')
     pages.set(page, text)
     withLinks({ root, page, text }, ({ path }) => {
-      if (path.endsWith('.md')) paths.add(path)
+      if (path.endsWith('.md') && isWanted(path)) paths.add(path)
       return ''
     })
   }
   return pages
 }
 
-/** Pages, pictures and lists. Other targets of links, such as source code, are only mentioned. */
+function isBackground(path: string): boolean {
+  return /^(?:spec|design)\//.test(path)
+}
+
+/** Pages, pictures and lists that the package carries. It only mentions other targets of links, such as source code. */
 export function isOfManual({ path, isImage }: Pick<Link, 'path' | 'isImage'>): boolean {
+  if (isBackground(path)) return false
   return isImage || path === 'LICENSE' || path.startsWith('docs/') || path.endsWith('.md')
 }
 
 /**
  * Replaces each link to a file of the repository with what `rewrite` returns. Throws if a file of the manual is missing.
- * The builder of the container image has no tests and examples, so the links to those are left to check-docs.ts.
+ * The builder of the container image has no tests, examples and background, so the links to those are left to check-docs.ts.
  */
 export function withLinks(
   { root, page, text }: { readonly root: string; readonly page: string; readonly text: string },

@@ -63,7 +63,7 @@ function sectionsOf(pages: Pages): Section[] {
   )
   const rankOf = (path: string): number => {
     if (path === 'index.md') return -2
-    if (/^docs\/(?:\w+\/)?index\.md$/.test(path)) return -1
+    if (/^(?:docs|spec|design)\/(?:\w+\/)?index\.md$/.test(path)) return -1
     return linked.includes(path) ? linked.indexOf(path) : linked.length
   }
   const entries = [...pages]
@@ -97,7 +97,7 @@ function sectionsOf(pages: Pages): Section[] {
 function folderOf(path: string): string {
   if (path === 'index.md' || path === index) return 'start'
   const [first = '', second = '', third] = path.split('/')
-  if (first === 'docs' && third !== undefined) return second
+  if ((first === 'docs' || first === 'design') && third !== undefined) return second
   const named: Readonly<Record<string, string>> = {
     apps: 'reference',
     deploy: 'operations',
@@ -107,6 +107,7 @@ function folderOf(path: string): string {
     runtime: 'packages',
     packages: 'packages',
     sdks: 'SDKs',
+    spec: 'specifications',
   }
   return named[first] ?? 'project'
 }

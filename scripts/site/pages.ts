@@ -30,7 +30,7 @@ export function gatherContent(root: string): Content {
   const outline = outlineOf(root)
   requireAllNames(root, outline)
   const apiPages = new Map(outline.pages.map(({ name, file }) => [name, `${apiFolder}/${file}`]))
-  const manual = readManual(root)
+  const manual = readManual(root, { hasBackground: true })
   for (const [page, text] of manual) {
     const linked = withLinks({ root, page, text }, (link) => {
       const { path, isImage } = link

@@ -1,12 +1,12 @@
 // The manual can be searched, and its links survive the way into the package and the site.
 
 import assert from 'node:assert/strict'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { firstParagraphOf } from '../docs/manual.ts'
-import { layManual } from '../docs/packed-manual.ts'
+import { layManual, withInstalledPaths } from '../docs/packed-manual.ts'
 import { searchTerms } from '../docs/search-terms.ts'
 import { deadLinks } from '../site/dead-links.ts'
 
@@ -59,6 +59,26 @@ test('the package gets the pages that the README leads to, and names source file
   )
   writeFileSync(join(from, 'README.md'), '[gone](gone.md)')
   assert.throws(() => layManual(from, to), /README.md links to gone.md: no such file/)
+})
+
+test('the package names specifications and design notes, and has neither them nor the pages that only they lead to', (t) => {
+  const from = folderWith(t, {
+    'README.md': '[the frames](spec/frames.md#sizes), [the reasons](design/decisions/README.md)',
+    'spec/frames.md': '[the lab](../lab/README.md)',
+    'design/decisions/README.md': '',
+    'lab/README.md': '',
+  })
+  const to = folderWith(t, {})
+  layManual(from, to)
+  assert.deepEqual(globSync('**/*.md', { cwd: to }), ['README.md'])
+  assert.equal(
+    readFileSync(join(to, 'README.md'), 'utf8'),
+    'the frames (`spec/frames.md` in the repository), the reasons (`design/decisions/README.md` in the repository)',
+  )
+  assert.equal(
+    withInstalledPaths('/** See docs/guides/jobs/queues.md and spec/frames.md. */'),
+    "/** See node_modules/myelin/docs/guides/jobs/queues.md and the repository's spec/frames.md. */",
+  )
 })
 
 test('a link of the site to a missing page, heading or picture is found', (t) => {

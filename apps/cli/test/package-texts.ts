@@ -14,7 +14,7 @@ const compiler = resolve(import.meta.dirname, '../../../node_modules/typescript/
 const hovered: Readonly<Record<string, RegExp>> = {
   'myelin.createAgent()': /@stable.*It keeps working/s,
   'myelin.startDaemon': /@experimental.*is not settled/s,
-  'agent.network.onion': /node_modules\/myelin\/docs\/guides\/[\w-]+\.md.*@experimental/s,
+  'agent.network.onion': /node_modules\/myelin\/docs\/guides\/[\w/-]+\.md.*@experimental/s,
   'agent.request': /^(?!.*@experimental).*request/s,
   'tables.openTable': /@experimental/,
 }

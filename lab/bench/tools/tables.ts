@@ -7,6 +7,8 @@ import { resolve } from 'node:path'
 import { checkBenchTables } from '../../../scripts/docs/bench-pages.ts'
 
 process.chdir(resolve(import.meta.dirname, '../../..'))
-const faults = [...checkBenchTables(globSync(['*.md', 'docs/**/*.md', 'lab/bench/*.md']), true)]
+const faults = [
+  ...checkBenchTables(globSync(['*.md', '{docs,spec,design}/**/*.md', 'lab/bench/*.md']), true),
+]
 for (const fault of faults) console.error(`docs: ${fault}`)
 if (faults.length > 0) process.exit(1)

@@ -1,5 +1,5 @@
 // The page about the agent's API names all of it and nothing else.
-// inputs: *.md docs
+// inputs: *.md docs design
 
 import assert from 'node:assert/strict'
 import { existsSync, globSync, readFileSync } from 'node:fs'
