@@ -68,7 +68,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
     '[roles, permissions and access tokens](../guides/access/permissions.md)',
   ),
   'myelin/guard/audit': experimental('the [audit log](../operations/audit-log.md)'),
-  'myelin/histories': experimental('a checker for linearizability'),
+  'myelin/histories': experimental('a [checker for linearizability](../guides/state/histories.md)'),
   'myelin/identity/x509': experimental('[X.509 certificates](../guides/access/certificates.md)'),
   'myelin/attestation': experimental(
     '[evidence of trusted hardware](../guides/access/attestation.md)',
