@@ -43,6 +43,8 @@ class Desk {
   /** The commands that go on, each with the way to stop it. */
   readonly #services = new Map<string, () => Promise<unknown>>()
   readonly place: string
+  /** Where npm puts the commands of its global packages. */
+  readonly programs: string
   shown = ''
 
   constructor(machine: Machine, name: string) {
@@ -50,13 +52,15 @@ class Desk {
     this.place = join(folder, name)
     const home = join(folder, `home of ${name}`)
     mkdirSync(home)
-    const path = [dirname(process.execPath), process.env.PATH].join(delimiter)
-    this.#environment = { PATH: path, HOME: home, TERM: 'dumb' }
+    const prefix = join(folder, `prefix-${name}`)
+    this.programs = join(prefix, 'bin')
+    const path = [this.programs, dirname(process.execPath), process.env.PATH].join(delimiter)
+    this.#environment = { PATH: path, HOME: home, TERM: 'dumb', npm_config_prefix: prefix }
   }
 
   /** Resolves at the end of the command; for one that goes on, when it is ready. */
   async type(command: string): Promise<string> {
-    const isService = /^(?:npx --no -- myelin up|node reviewer)/.test(command)
+    const isService = /^(?:myelin up|node reviewer)/.test(command)
     const words = ['-qefc', command, '/dev/null']
     const how = { cwd: this.place, env: this.#environment }
     const child = this.#machine.steer('script', words, how)
@@ -105,12 +109,18 @@ test('the page for beginners works as it is printed', {
 }, async (t) => {
   const first = join(folder, 'first')
   mkdirSync(first)
-  const installed = await installPackage(first, blocksOf('Install', 'sh').join('\n'))
+  const [install = '', putOnPath = ''] = blocksOf('Install', 'sh')
+  const installed = await installPackage(first, install)
   if (installed !== undefined) return t.skip(installed)
   cpSync(first, join(folder, 'second'), { recursive: true, verbatimSymlinks: true })
   await using lan = new Networks('lan')
   const desk = new Desk(lan.machine('first', { lan: '10.34.1.1' }), 'first')
   const other = new Desk(lan.machine('second', { lan: '10.34.1.2' }), 'second')
+  for (const side of [desk, other]) {
+    await side.type(putOnPath)
+    // The checkout's own command is on the PATH too.
+    assert.equal((await side.type('command -v myelin')).trim(), join(side.programs, 'myelin'))
+  }
   /** The last line of a section is the one that sends. */
   const holdsAfterRestarts = async (sender: Desk, section: string, text: string) => {
     const send = blocksOf(section, 'sh').join('\n').split('\n').at(-1) ?? ''
@@ -144,7 +154,7 @@ test('the page for beginners works as it is printed', {
       await other.type(command.replace(/myelin-join-…/, token))
     await desk.see('hello from carol')
     await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
-    await other.type('npx --no -- myelin up')
+    await other.type('myelin up')
     await holdsAfterRestarts(other, 'Invite an agent', 'hello from carol')
   })
 
