@@ -3,6 +3,7 @@
 // it takes a bounded time and is the same on every machine.
 
 import { assert } from '@myelin/base'
+import { checkOptions, is } from '@myelin/base/options'
 import { type Contradiction, findContradiction } from './contradiction.ts'
 import type { Model, Operation, Value } from './history.ts'
 import { searchOrder } from './search.ts'
@@ -34,8 +35,10 @@ const attemptStepsMin = 10_000
 export function checkHistory<State extends Value, Call, Answer extends Value>(
   model: Model<State, Call, Answer>,
   history: readonly Operation<Call, Answer>[],
-  { stepsMax = checkStepsMax }: CheckOptions = {},
+  options: CheckOptions = {},
 ): HistoryVerdict<Call, Answer> {
+  checkOptions('checkHistory', options, { stepsMax: is.number })
+  const stepsMax = options.stepsMax ?? checkStepsMax
   for (const { calledAt, answered } of history)
     assert(answered === undefined || answered.at >= calledAt, 'an answer comes after its call')
   const orders = new Map<string, readonly Operation<Call, Answer>[]>()
