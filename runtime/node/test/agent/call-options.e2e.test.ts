@@ -23,11 +23,11 @@ const methodsOf = async (name: string, file: string, type: string) =>
 
 const leftOut = [
   // Ports, which a program implements for Myelin to call.
-  /[cC]lock$|\.(transport|libp2p\.sessions)$|:defineFeature\(\)|:(anonymousC|c)allerOf\(\)|transport:\w+\(\)/,
+  /[cC]lock$|\.(transports?|libp2p\.sessions)$|:defineFeature\(\)|:(anonymousC|c)allerOf\(\)|transport:\w+\(\)/,
   // Parts that the types show, and that only their owner calls.
   /\.(replica|feed|circuits|door)$/,
   // The details of an error and the constants of a formula are data.
-  /Error$|:backoffMs$/,
+  /Error$|:Refusal$|:backoffMs$/,
   // The builder hands them to createAgent.
   /NeuralCommBuilder\(\)\.options$/,
 ]
