@@ -27,7 +27,7 @@ const leftOut = [
   // Parts that the types show, and that only their owner calls.
   /\.(replica|feed|circuits|door)$/,
   // The details of an error and the constants of a formula are data.
-  /Error$|:Refusal$|:backoffMs$/,
+  /Error$|[:.]Refusal$|:backoffMs$/,
   // The builder hands them to createAgent.
   /NeuralCommBuilder\(\)\.options$/,
 ]
