@@ -40,6 +40,20 @@ test('messages with the path circuit take a route, in order, and so do the answe
   assert.deepEqual(routes.toSorted(), [0, 0, 0, 1, 1, 1])
 })
 
+test('neither an agent on a route nor the end of a tunnel waits for it when it closes', async () => {
+  const { simulation, agent, agents, complete } = await hiddenSwarm(11)
+  const [ann, fay] = [agent('ann'), agent('fay')]
+  fay.handle('echo', ({ payload }) => payload)
+  const hop = () => [...agents.values()].find(({ network }) => network.onion.routes > 0)
+  for (const closing of [hop, () => fay]) {
+    const asked = () => ann.request(fay.id, 'echo', Uint8Array.of(1), { path })
+    await complete(asked().catch(asked), 'an answer')
+    const beganMs = simulation.nowMs
+    await complete((closing() ?? assert.fail('no route')).close(), 'the close')
+    assert.ok(simulation.nowMs - beganMs < 3000, `it took ${simulation.nowMs - beganMs} ms`)
+  }
+})
+
 test('two agents that ask for a circuit at the same time both get one', {
   tags: ['slow'],
 }, async () => {

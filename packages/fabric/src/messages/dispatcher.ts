@@ -80,6 +80,9 @@ export interface RunRoute {
 /** Takes over what arrives before its handler. Returns true if it will call `again` later. */
 export type Deferral = (kind: string, isHandled: boolean, again: () => void) => boolean
 
+/** Streams of these types last as long as the sessions in them, so a close does not wait for their handlers. */
+const sessionCarriers: readonly string[] = ['tunnel', 'onion']
+
 export class Dispatcher {
   /** Set only while an agent starts or joins. */
   defer: Deferral | undefined
@@ -311,7 +314,8 @@ export class Dispatcher {
       refuseStream(stream, code ?? 'FABRIC_NO_HANDLER')
       return
     }
-    this.#running.begin()
+    const isAwaited = !sessionCarriers.includes(stream.type)
+    if (isAwaited) this.#running.begin()
     this.#running.hold(from, messagesOfStream, 0)
     const drain = this.#runs.drainOf(stream.type)
     drain?.begin()
@@ -326,7 +330,7 @@ export class Dispatcher {
       })
       .finally(() => {
         this.#running.hold(from, -messagesOfStream, 0)
-        this.#running.end()
+        if (isAwaited) this.#running.end()
         drain?.end()
       })
   }
