@@ -152,7 +152,7 @@ test('keys, a vault and the audit log are there after a restart', async () => {
 
 test('every other feature is refused by name', async () => {
   await using agent = await fipsAgent()
-  const allowed = ['claims', 'cluster', 'jobs', 'vault']
+  const allowed = ['claims', 'cluster', 'datagrams', 'jobs', 'mesh', 'nat', 'vault']
   for (const feature of builtInFeatures.filter(({ name }) => !allowed.includes(name)))
     await assert.rejects(agent.features.open(feature), new RegExp(`"${feature.name}" .* FIPS mode`))
   await assert.rejects(agent.groups.create('shift'), /"groups" .* FIPS mode/)
