@@ -110,7 +110,7 @@ export interface Agent extends AsyncDisposable {
   /**
    * Sends a request when you begin to read, and gives you each value that its handler yields. The
    * handler waits while you are behind, and leaving the loop cancels it. `timeoutMs` limits the whole
-   * answer; without it, you wait at most 60 s for each value.
+   * answer, and `stallMs` the wait for each value. Without them, you wait while the peer is alive.
    */
   requestStream<Type extends string>(
     to: PeerTarget,

@@ -124,11 +124,11 @@ test('a peer that sends parts without credit loses its session', async () => {
   assert.equal(parts, 16)
 })
 
-test('without a deadline, a reader waits a minute for each value and any time for all', async () => {
+test('a reader waits stallMs for each value and any time for all', async () => {
   const { clock, alice, bob } = parties()
   const { near } = await connect(alice, bob)
   const reader = new AnswerReader<IncomingMessage>(
-    {},
+    { stallMs: 60_000 },
     {
       clock,
       ask: async (limits, sink) => void (await near.request('data', bytes('x'), limits, sink)),
@@ -142,7 +142,10 @@ test('without a deadline, a reader waits a minute for each value and any time fo
     bob.messages[0]?.replyPart(bytes('x'), 'data')
     await next
   }
-  const late = assert.rejects(reader.next(), { code: 'SESSION_REQUEST_TIMEOUT' })
+  const late = assert.rejects(reader.next(), {
+    code: 'SESSION_REQUEST_TIMEOUT',
+    message: /raise stallMs/,
+  })
   await clock.advance(60_000)
   await late
   await until(() => servedAt(bob).reason().code === 'SESSION_REQUEST_TIMEOUT')

@@ -30,7 +30,7 @@ export const request = define({
     'TO is an agent id, a name or an address that ends in /p2p/<agent id>; the peer must be trusted.',
     ...payloadDetails,
     answerDetails,
-    'A streamed answer is printed value by value, and the timeout limits all of it. Ctrl-C cancels the handler.',
+    'A streamed answer is printed value by value, and the timeout limits all of it. Without one, a handler at a live peer counts as progress, unless you ask anonymously. Ctrl-C cancels the handler.',
   ],
   options: {
     path: {

@@ -1,6 +1,9 @@
 // Reads a streamed answer, and gives its handler credit as the values are taken. The credit begins
 // small, so that a handler does not work far ahead of a slow reader, and doubles while the reader has
 // to wait. Only the end that the handler has sent is a clean one.
+//
+// A handler may be silent for long, as while a model calls a tool. So the default limit ends when the
+// request has left. From then on the session's heartbeat notices a dead peer or a lost path.
 
 import { AsyncQueue, type Clock, type Timer } from '@myelin/base'
 import { setProgressTimer } from '@myelin/base/progress'
@@ -26,6 +29,8 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
   #window = partsCreditFirst
   #owed = 0
   #movedBytes = 0
+  /** Undefined while the wait for a value has no limit of its own. */
+  #stallMs: number | undefined
   #hasWaited = false
   #isAsked = false
   #isLeft = false
@@ -33,13 +38,14 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
   constructor(options: RequestOptions, source: AnswerSource<Value>) {
     this.#options = options
     this.#source = source
+    if (options.timeoutMs === undefined) this.#stallMs = options.stallMs ?? requestTimeoutMs
   }
 
   async next(): Promise<IteratorResult<Value>> {
     if (this.#isLeft) return this.return()
     const isWaiting = this.#queue.size === 0
     this.#hasWaited ||= isWaiting
-    const timer = isWaiting && this.#options.timeoutMs === undefined ? this.#watch() : undefined
+    const timer = isWaiting ? this.#watch() : undefined
     try {
       this.#options.signal?.throwIfAborted()
       if (!this.#isAsked) this.#ask()
@@ -66,10 +72,13 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
     return this
   }
 
-  #watch(): Timer {
-    const { stallMs = requestTimeoutMs } = this.#options
+  #watch(): Timer | undefined {
+    const stallMs = this.#stallMs
+    if (stallMs === undefined) return undefined
     const terms = { clock: this.#source.clock, stallMs, progress: () => this.#movedBytes }
-    return setProgressTimer(terms, () => this.#stop.abort(timeoutError(stallMs)))
+    return setProgressTimer(terms, () => {
+      if (this.#stallMs !== undefined) this.#stop.abort(timeoutError(stallMs, 'stallMs'))
+    })
   }
 
   #ask(): void {
@@ -86,6 +95,9 @@ export class AnswerReader<Value> implements AsyncIterableIterator<Value> {
     }
     sink.progress = (bytes) => {
       this.#movedBytes += bytes
+    }
+    sink.sent = () => {
+      if (this.#options.stallMs === undefined) this.#stallMs = undefined
     }
     void this.#source
       .ask({ signal: this.#stop.signal, timeoutMs }, sink)

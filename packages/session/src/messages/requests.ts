@@ -26,6 +26,7 @@ export interface RequestOptions {
   /**
    * How long to wait while neither the request nor its answer is moving, in ms. The default is 60 s,
    * because the peer may be a language model. Below 1,000 bytes a second, a transfer counts as stalled.
+   * A streamed answer has no default once its request is sent: it waits while the peer is alive.
    */
   readonly stallMs?: number | undefined
   /** Cancels the request when it aborts, also at its handler. */
@@ -45,10 +46,14 @@ export interface PartSink {
   (part: IncomingMessage, grant: (credit: number) => void): void
   /** Learns of bytes that have moved for the request or for its next part. */
   progress?: (bytes: number) => void
+  /** Learns that the last byte of the request has left. */
+  sent?: () => void
 }
 
 /** Tells the peer something about a request. `note` is one of `requestNotes`. */
 export type TellPeer = (note: number, id: number, value: number) => void
+
+type LimitOption = 'timeoutMs' | 'stallMs'
 
 const earlyMsMax = 1
 
@@ -58,6 +63,8 @@ interface Pending {
   readonly timeoutMs: number
   /** Whether the caller has set `timeoutMs`, which no progress extends. */
   readonly isFixed: boolean
+  /** The option that an error suggests. */
+  readonly option: LimitOption
   dueMs: number
   readonly signal: AbortSignal | undefined
   readonly onAbort: (() => void) | undefined
@@ -110,13 +117,24 @@ export class Requests {
   wait(id: number, options: RequestOptions, sink?: PartSink): Promise<IncomingMessage> {
     const { signal, stallMs = requestTimeoutMs, timeoutMs = stallMs } = options
     const isFixed = options.timeoutMs !== undefined
+    const option = isFixed || options.stallMs === undefined ? 'timeoutMs' : 'stallMs'
     const dueMs = this.#clock.monotonicMs() + timeoutMs
     return new Promise((resolve, reject) => {
       const onAbort = signal === undefined ? undefined : () => this.giveUp(id, signal.reason)
       const parts = sink && { sink, credit: partsCreditFirst }
       if (onAbort !== undefined) signal?.addEventListener('abort', onAbort, { once: true })
       this.#pending ??= new Map()
-      this.#pending.set(id, { resolve, reject, timeoutMs, isFixed, dueMs, signal, onAbort, parts })
+      this.#pending.set(id, {
+        resolve,
+        reject,
+        timeoutMs,
+        isFixed,
+        option,
+        dueMs,
+        signal,
+        onAbort,
+        parts,
+      })
       if (dueMs < this.#timerMs) this.#wakeAt(dueMs)
     })
   }
@@ -148,6 +166,7 @@ export class Requests {
   left(id: number, endBytes: number): void {
     const transit = this.#transits?.get(id)
     if (transit !== undefined) transit.progress.endBytes = endBytes
+    this.#pending?.get(id)?.parts?.sink.sent?.()
   }
 
   /** Called when the answer has begun to arrive, or the peer says that it waits behind other data. */
@@ -248,10 +267,10 @@ export class Requests {
     const nowMs = this.#clock.monotonicMs()
     let nextMs = this.#sample(nowMs)
     this.#timerMs = Number.POSITIVE_INFINITY
-    for (const [id, { dueMs, timeoutMs }] of this.#pending ?? []) {
+    for (const [id, { dueMs, timeoutMs, option }] of this.#pending ?? []) {
       // Timers of Node.js may fire a little early.
       if (dueMs > nowMs + earlyMsMax) nextMs = Math.min(nextMs, dueMs)
-      else this.giveUp(id, timeoutError(timeoutMs))
+      else this.giveUp(id, timeoutError(timeoutMs, option))
     }
     if (nextMs < this.#timerMs) this.#wakeAt(nextMs)
   }
@@ -266,7 +285,7 @@ export class Requests {
   }
 }
 
-export function timeoutError(timeoutMs: number): SessionError {
-  const message = `there was no response within ${timeoutMs} ms; raise timeoutMs or check the peer's handler`
+export function timeoutError(timeoutMs: number, option: LimitOption): SessionError {
+  const message = `there was no response within ${timeoutMs} ms; raise ${option} or check the peer's handler`
   return new SessionError('SESSION_REQUEST_TIMEOUT', message, { kind: 'recoverable' })
 }

@@ -54,6 +54,47 @@ test('each value of a streamed answer may take longer than the limit', async (t)
   await assert.rejects(network.run(values.next(), 7000), timeout)
 })
 
+test('a streamed answer waits for a silent handler, unless its caller has set a limit', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, office)
+  bob.handle('data', async function* ({ signal }) {
+    for (const size of [1, 2]) {
+      await sleep(clock, 600_000, signal)
+      yield noise(size)
+    }
+  })
+  const read = (options = {}) =>
+    network.run(
+      Array.fromAsync(alice.requestStream(bob.id, 'data', noise(1), options)),
+      1_300_000,
+      1000,
+    )
+  assert.equal((await read()).length, 2)
+  await assert.rejects(read({ stallMs: 90_000 }), { ...timeout, message: /raise stallMs/ })
+  await assert.rejects(read({ timeoutMs: 90_000 }), { ...timeout, message: /raise timeoutMs/ })
+})
+
+test('a silent streamed answer ends when its path is lost, whoever has dialled', async (t) => {
+  const { network, clock, alice, bob } = await distantAgents(t, office)
+  for (const agent of [alice, bob]) agent.handle('data', never)
+  const ends = [
+    alice.requestStream(bob.id, 'data', noise(1)),
+    bob.requestStream(alice.id, 'data', noise(1)),
+  ].map((values) =>
+    assert.rejects(values.next(), { code: /^SESSION_(PEER_DEAD|LOST|GOING_AWAY)$/ }),
+  )
+  await clock.advance(90_000)
+  network.stall(200_000)
+  await network.run(Promise.all(ends), 180_000, 1000)
+})
+
+test('a streamed request that cannot leave has the default limit', async (t) => {
+  const { network, alice, bob } = await distantAgents(t, narrow)
+  bob.handle('data', never)
+  network.shape = { ...narrow, kbit: 4 }
+  const values = alice.requestStream(bob.id, 'data', noise(2_000_000))
+  await assert.rejects(network.run(values.next(), 300_000), { ...timeout, message: /stallMs/ })
+})
+
 test('a handler that hangs times out although transfers run beside it', async (t) => {
   const { alice, bob, timed } = await distantAgents(t, narrow)
   bob.handle('data', never)
