@@ -45,8 +45,13 @@ export const hookAttemptsMax = 4
 export const hookRetryMs = 500
 /** An answer of an agent elsewhere. */
 export const answerBytesMax = 16 * mib
-/** How often an unfinished task of an agent elsewhere is looked at, in ms. */
-export const remoteLookMs = 1000
+/** The pauses between the polls of an unfinished task of an agent elsewhere, in ms. They grow. */
+export const remoteLookMs: { readonly first: number; readonly max: number } = {
+  first: 20,
+  max: 1000,
+}
+/** How long a cancellation waits for the id of such a task, and then for its answer, in ms. */
+export const remoteCancelMs = 30_000
 /** How long an agent elsewhere may work on one message, in ms. */
 export const remoteTaskMs = 3_600_000
 /** The pause between two looks at the card of an agent elsewhere, and how long one may take, in ms. */

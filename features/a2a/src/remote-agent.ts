@@ -20,24 +20,15 @@ import {
   JsonRpcTransportFactory,
   RestTransportFactory,
 } from '@a2a-js/sdk/client'
-import {
-  type Clock,
-  describeError,
-  isJsonTooDeep,
-  type Logger,
-  silentLogger,
-  sleep,
-  utf8Decode,
-} from '@myelin/base'
-import { readHttpBody } from '@myelin/base/http'
+import { type Clock, describeError, type Logger, silentLogger, sleep } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
 import type { HealthLine } from '@myelin/feature'
 import { GatewayError } from '@myelin/gateway'
-import { inexactNumber } from './exact-numbers.ts'
-import { answerBytesMax, remoteLookMs, remoteTaskMs, remoteWatchMs } from './limits.ts'
+import { remoteWatchMs } from './limits.ts'
 import { fileText, joinChunks, textOf, textPart } from './part-text.ts'
+import { limitedEvents, limitedText, remoteError } from './remote-bodies.ts'
 import { RemoteState, type RemoteTrouble } from './remote-state.ts'
-import { isInterrupted, isTerminal } from './tasks/task-events.ts'
+import { RemoteTask } from './remote-task.ts'
 
 export interface RemoteAgentOptions {
   /** The address of the agent, without the path of its card. */
@@ -105,6 +96,8 @@ export class RemoteAgent {
       if (token !== undefined) headers.set('authorization', `Bearer ${token}`)
       try {
         const response = await ask(target, { ...init, headers, redirect: 'error' })
+        if (response.ok && response.body !== null && isStream(headers, response))
+          return { answer: new Response(limitedEvents(response.body), response) }
         const text = await limitedText(response)
         return {
           answer: new Response(text, response),
@@ -164,7 +157,7 @@ export class RemoteAgent {
 
   /**
    * Sends a text and waits for the result. Rejects with `GATEWAY_REMOTE` if there is none. To
-   * continue, pass the last answer as the options.
+   * continue, pass the last answer as the options. Aborting `signal` cancels the task.
    */
   async ask(
     text: string,
@@ -188,53 +181,23 @@ export class RemoteAgent {
       extensions: [],
       referenceTaskIds: [],
     }
-    const request = { tenant: '', message, configuration: undefined, metadata: undefined }
-    const limits = signal === undefined ? {} : { signal }
+    const isStreaming = this.card.capabilities?.streaming === true
+    const parts = { client: this.#client, clock: this.#link.clock, isStreaming }
     try {
-      const answer = await this.#client.sendMessage(request, limits)
-      if ('messageId' in answer)
-        return { ...contentOf(answer.parts), contextId: answer.contextId, taskId: '' }
-      const finished = await this.#finished(answer, signal).catch((cause: unknown) => {
-        // The task would go on, although its result is not wanted any more.
-        const cancel = { tenant: '', id: answer.id, metadata: undefined }
-        if (signal?.aborted) this.#client.cancelTask(cancel).catch(() => {})
-        throw cause
-      })
-      return resultOf(finished)
+      const answer = await new RemoteTask(parts, message).run(signal)
+      if (!('messageId' in answer)) return resultOf(answer)
+      return { ...contentOf(answer.parts), contextId: answer.contextId, taskId: '' }
     } catch (cause) {
       if (cause instanceof GatewayError || signal?.aborted) throw cause
       throw remoteError(describeError(cause), cause)
     }
   }
-
-  /** Some agents answer before the task has ended. */
-  async #finished(begun: Task, signal: AbortSignal | undefined): Promise<Task> {
-    let task = begun
-    const { clock } = this.#link
-    const endMs = clock.monotonicMs() + remoteTaskMs
-    while (!isTerminal(task.status?.state) && !isInterrupted(task.status?.state)) {
-      if (clock.monotonicMs() > endMs) throw remoteError('its task does not end')
-      await sleep(clock, remoteLookMs, signal)
-      const options = signal === undefined ? {} : { signal }
-      task = await this.#client.getTask({ tenant: '', id: task.id }, options)
-      if (task.id !== begun.id) throw remoteError('it has answered with another task')
-    }
-    return task
-  }
 }
 
-/** Rejects for an answer that is too long or too deep, or whose data would change. */
-async function limitedText(response: Response): Promise<string | null> {
-  if (response.body === null) return null
-  const bytes = await readHttpBody(response.body, answerBytesMax)
-  if (bytes === undefined) throw remoteError('its answer is too long')
-  // Only the page of an error may have another charset.
-  const text = response.ok ? utf8Decode(bytes) : new TextDecoder().decode(bytes)
-  if (text === undefined) throw remoteError('its answer is not UTF-8')
-  if (isJsonTooDeep(text)) throw remoteError('its answer is nested too deeply')
-  const inexact = inexactNumber(text, 'data')
-  if (inexact !== undefined) throw remoteError(`in its answer, ${inexact}`)
-  return text
+/** The SDK would read any other answer whole, without a limit. */
+function isStream(asked: Headers, { headers }: Response): boolean {
+  const types = [asked.get('accept'), headers.get('content-type')]
+  return types.every((type) => type?.startsWith('text/event-stream'))
 }
 
 function resultOf({ id, contextId, status, artifacts }: Task): RemoteAnswer {
@@ -264,9 +227,4 @@ function contentOf(parts: readonly Part[]): Pick<RemoteAnswer, 'text' | 'bytes'>
   return text === undefined
     ? { text: textOf(parts), bytes: new Uint8Array(first.content.value) }
     : { text }
-}
-
-function remoteError(problem: string, cause?: unknown): GatewayError {
-  const message = `the A2A agent did not answer: ${problem}`
-  return new GatewayError('GATEWAY_REMOTE', message, { cause, kind: 'recoverable' })
 }
