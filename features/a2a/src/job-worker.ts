@@ -5,10 +5,10 @@ import { TaskState } from '@a2a-js/sdk'
 import { TaskNotCancelableError, UnsupportedOperationError } from '@a2a-js/sdk/errors'
 import { describeError, MyelinError, sleep, withoutCauses } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
-import { JobOutput, type OutputEvent } from './job-output.ts'
 import { jobInputOf, partOf, repeats } from './job-parts.ts'
 import { jobRetryMs } from './limits.ts'
 import { textPart } from './part-text.ts'
+import { type OutputEvent, TaskOutput } from './task-output.ts'
 import type { A2aWorker, TaskHandle } from './turn.ts'
 
 /** After these, the job may still go on. */
@@ -104,7 +104,7 @@ export function jobWorker(
 /** Resolves when the task or the server has ended. */
 async function follow(task: TaskHandle, open: () => Promise<ServedJob>): Promise<void> {
   const { clock, closing: signal } = task.book
-  using output = new JobOutput(task)
+  using output = new TaskOutput(task)
   let job: ServedJob | undefined
   while (!signal.aborted)
     try {

@@ -4,8 +4,8 @@
 import { describeError, MyelinError } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
 import { GatewayError } from '@myelin/gateway'
-import type { OutputEvent } from '../job-output.ts'
 import type { ServedJob, ServedJobs } from '../job-worker.ts'
+import type { OutputEvent } from '../task-output.ts'
 
 type AboutJob = { readonly id: string }
 

@@ -16,7 +16,7 @@ export type OutputEvent = { readonly index: number; readonly cursor: string } & 
   | { readonly kind: 'rewind' }
 )
 
-export class JobOutput implements Disposable {
+export class TaskOutput implements Disposable {
   readonly parts: Part[]
   /** Where the next event of the job is. */
   cursor: string | undefined
