@@ -104,7 +104,7 @@ export function jobWorker(
 /** Resolves when the task or the server has ended. */
 async function follow(task: TaskHandle, open: () => Promise<ServedJob>): Promise<void> {
   const { clock, closing: signal } = task.book
-  using output = new TaskOutput(task)
+  using output = new TaskOutput(task, 'output')
   let job: ServedJob | undefined
   while (!signal.aborted)
     try {

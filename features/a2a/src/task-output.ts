@@ -1,5 +1,5 @@
-// The parts of a job as one artifact of its task, one for one. Each update stores the whole task
-// again, so parts are gathered, and for longer the more the task has grown.
+// The values of a handler as one artifact of its task, one for one. Each update stores the whole
+// task again, so parts are gathered, and for longer the more the task has grown.
 
 import { Part } from '@a2a-js/sdk'
 import type { Timer } from '@myelin/base'
@@ -7,8 +7,6 @@ import { partOf } from './job-parts.ts'
 import { gatherBytesPerMs, gatherMsMin, taskBytesMax } from './limits.ts'
 import { textPart } from './part-text.ts'
 import type { TaskHandle } from './turn.ts'
-
-const artifactId = 'output'
 
 /** An event of `job.events()`. */
 export type OutputEvent = { readonly index: number; readonly cursor: string } & (
@@ -21,19 +19,21 @@ export class TaskOutput implements Disposable {
   /** Where the next event of the job is. */
   cursor: string | undefined
   readonly #task: TaskHandle
+  readonly #artifactId: string
   /** The parts that the task has, if all of them still count. */
   #stored: number | undefined
   #bytes: number
   #updates: number
   #timer: Timer | undefined
 
-  constructor(task: TaskHandle) {
+  constructor(task: TaskHandle, artifactId: string) {
     const stored = task.book.get(task.id)
     const parts = stored?.task.artifacts.find((one) => one.artifactId === artifactId)?.parts ?? []
     const [count, cursor] = task.book.database.marked(`output ${task.id}`)?.value.split(' ') ?? []
     // After a crash between an update and its cursor, the job is read from its beginning.
     const isInStep = Number(count ?? 0) === parts.length
     this.#task = task
+    this.#artifactId = artifactId
     this.parts = isInStep ? parts : []
     this.cursor = isInStep ? cursor : undefined
     this.#stored = isInStep ? parts.length : undefined
@@ -41,19 +41,28 @@ export class TaskOutput implements Disposable {
     this.#updates = stored?.last ?? 0
   }
 
-  /** Throws if the parts are too large for a task. */
+  /** Throws if the parts are too large for a task, as `add` does. */
   take(event: OutputEvent): void {
-    if (event.kind === 'part') {
-      const part = partOf(event.value)
-      this.parts.push(part)
-      this.#bytes += bytesOf([part])
-    } else {
+    if (event.kind === 'part') this.add(event.value)
+    else {
       this.#bytes -= bytesOf(this.parts.splice(event.index))
       if (event.index < (this.#stored ?? 0)) this.#stored = undefined
+      this.#storeSoon()
     }
-    if (this.#bytes > taskBytesMax)
-      throw new RangeError(`the output of the job has more than ${taskBytesMax} bytes as JSON`)
     this.cursor = event.cursor
+  }
+
+  add(value: unknown): void {
+    const part = partOf(value)
+    const bytes = this.#bytes + bytesOf([part])
+    if (bytes > taskBytesMax)
+      throw new RangeError(`the output has more than ${taskBytesMax} bytes as JSON`)
+    this.parts.push(part)
+    this.#bytes = bytes
+    this.#storeSoon()
+  }
+
+  #storeSoon(): void {
     const waitMs = Math.max(gatherMsMin, this.#bytes / gatherBytesPerMs, this.#updates ** 2 / 1000)
     this.#timer ??= this.#task.book.clock.setTimer(Math.ceil(waitMs), () => {
       try {
@@ -72,6 +81,7 @@ export class TaskOutput implements Disposable {
     // An artifact has at least one part, also when a later attempt has taken all of them back.
     const parts = news.length === 0 ? [textPart('')] : news
     const isMore = (this.#stored ?? 0) > 0
+    const artifactId = this.#artifactId
     this.#task.artifact({ artifactId, name: artifactId, parts, isMore, isLast })
     this.#stored = this.parts.length
     this.#updates += 1

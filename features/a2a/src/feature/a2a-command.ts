@@ -22,18 +22,6 @@ export interface A2aHost
   isAgentHome(home: string): Promise<boolean>
 }
 
-/** The control methods that the server calls. */
-export interface ServerMethods extends AssistantMethods {
-  request: {
-    params: Readonly<Record<'to' | 'type', string>> & {
-      readonly payload: Uint8Array
-      readonly isCustom: boolean
-      readonly timeoutMs: number
-    }
-    result: { readonly payload: Uint8Array }
-  }
-}
-
-export type Control = AgentConnection<ServerMethods>
+export type Control = AgentConnection<AssistantMethods>
 
 export const defineA2a: DefineCommand<A2aHost> = defineCommand

@@ -5,19 +5,20 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import { readAddress } from '@myelin/assistants'
-import { connectHost } from '@myelin/assistants/client'
+import { type AssistantMethods, connectHost } from '@myelin/assistants/client'
 import { systemClock as clock } from '@myelin/base/system'
 import type { Output } from '@myelin/command'
 import { CliError, usageError } from '@myelin/command'
 import { publishToken } from '@myelin/command/owner-token'
 import { LetterWorkers } from '../letter-worker.ts'
 import { serveA2a } from '../server.ts'
-import type { A2aHost, ServerMethods } from './a2a-command.ts'
+import type { A2aHost } from './a2a-command.ts'
 import { a2aHome } from './a2a-home.ts'
 import { AgentQueues, type QueueMethods } from './agent-queues.ts'
 import { CallerTokens } from './caller-tokens.ts'
 import { ClientAssistants } from './client-assistants.ts'
 import { offeredAgents } from './offered-agents.ts'
+import type { PeerMethods } from './peer-worker.ts'
 
 export interface A2aServerRequest {
   readonly host: string | undefined
@@ -57,7 +58,7 @@ export async function openA2aServer(
   if (!isLocal) requireTls(request)
   const logger = await program.warningLogger(output)
   await using open = new AsyncDisposableStack()
-  const connect = () => connectHost<ServerMethods>(program, request)
+  const connect = () => connectHost<AssistantMethods>(program, request)
   // Starts the agent if necessary, or says at once why there is none.
   await (await connect())[Symbol.asyncDispose]()
   const clients = open.use(new ClientAssistants(connect))
@@ -65,12 +66,11 @@ export async function openA2aServer(
     new LetterWorkers({ desk: (name) => clients.assistant(name), clock, logger }),
   )
   const { queue: queues } = request
-  const jobs = open.use(
-    new AgentQueues(async () => {
-      await (await connect())[Symbol.asyncDispose]()
-      return await program.openDaemon<QueueMethods>({ home, config: [], set: [] })
-    }),
-  )
+  const openCalls = async () => {
+    await (await connect())[Symbol.asyncDispose]()
+    return await program.openDaemon<QueueMethods & PeerMethods>({ home, config: [], set: [] })
+  }
+  const jobs = open.use(new AgentQueues(openCalls))
   for (const queue of queues) await jobs.check(queue)
   const version = await program.version()
   const agents = offeredAgents({
@@ -80,7 +80,7 @@ export async function openA2aServer(
     jobs,
     type,
     workers,
-    connect,
+    connect: openCalls,
     version,
   })
   const server = open.use(

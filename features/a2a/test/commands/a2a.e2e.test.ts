@@ -87,6 +87,25 @@ test('a peer answers requests that come by A2A', async () => {
   assert.match(task.status.message.parts[0].text, /nobody/)
 })
 
+test('the values of a handler that streams are the parts of one artifact', async () => {
+  await using carol = await createAgent({ name: 'carol' })
+  await carol.join((await runMyelin(['invite', ...words])).stdout.trim())
+  async function* count() {
+    for (let at = 0; at < 3; at += 1) yield Buffer.from(`${at}`)
+  }
+  carol.handle('data', ({ payload }) => (`${Buffer.from(payload)}` === 'count' ? count() : payload))
+  await using server = await serve('--peer', 'carol')
+  for (const [text, expected] of [
+    ['count', ['0', '1', '2']],
+    ['plain', ['plain']],
+  ] as const) {
+    const { status, artifacts } = (await post(server.url, text)).body.task
+    const [{ name, parts }] = artifacts
+    const texts = parts.map((part: { text: string }) => part.text)
+    assert.deepEqual([status.state, name, texts], ['TASK_STATE_COMPLETED', 'answer', expected])
+  }
+})
+
 test('cancelling the task of a peer aborts its handler', async () => {
   await using bob = await createAgent({ name: 'bob' })
   await bob.join((await runMyelin(['invite', ...words])).stdout.trim())
