@@ -27,6 +27,7 @@ export interface A2aServerRequest {
   readonly assistants: readonly string[]
   readonly peer: readonly string[]
   readonly queue: readonly string[]
+  readonly description: readonly string[]
   readonly type: string | undefined
   readonly cert: string | undefined
   readonly key: string | undefined
@@ -77,6 +78,7 @@ export async function openA2aServer(
     assistants,
     peers,
     queues,
+    descriptions: request.description,
     jobs,
     type,
     workers,

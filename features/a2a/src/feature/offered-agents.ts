@@ -22,6 +22,8 @@ export interface Offer extends PeerWorkerParts {
   readonly assistants: readonly string[]
   readonly peers: readonly string[]
   readonly queues: readonly string[]
+  /** As `--description` has them: `NAME=TEXT`. */
+  readonly descriptions: readonly string[]
   readonly jobs: ServedJobs
   readonly workers: LetterWorkers
   /** Of Myelin, for the cards. */
@@ -34,12 +36,14 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
   const named = [
     ...assistants.map((name) => ({
       name,
+      given: name,
       description: `The assistant ${name}. What you write to it arrives as a letter.`,
       worker: workers.worker(name),
       abilities: talking,
     })),
     ...peers.map((name) => ({
       name,
+      given: name,
       description: `The agent ${name}. It answers requests.`,
       worker: peerWorker(name, offer),
       abilities: talking,
@@ -47,6 +51,7 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
     ...queues.map((queue) => ({
       // A slash would end the name in paths, and in the owners of tasks.
       name: queue.replaceAll('/', ':'),
+      given: queue,
       description: `The queue ${queue}. Each message becomes a job.`,
       worker: jobWorker(offer.jobs, queue),
       abilities: working,
@@ -55,17 +60,32 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
   for (const { name } of named.slice(named.length - queues.length))
     if (named.filter((one) => one.name === name).length > 1)
       throw usageError(`"${name}" is offered twice; each agent needs a name of its own`)
-  const agents = named.map(({ name, description, worker, abilities }) => ({
-    path: name,
-    card: {
+  const described = readDescriptions(offer)
+  const agents = named.map(({ name, given, description, worker, abilities }) => {
+    const own = described.get(given)
+    const card = {
       name,
-      description,
+      description: own ?? description,
       version,
       ...abilities,
+      // Clients also choose an agent by its skills.
+      skills: abilities.skills.map((one) => ({ ...one, description: own ?? one.description })),
       capabilities: { pushNotifications: true },
       security: bearerSecurity,
-    },
-    worker,
-  }))
+    }
+    return { path: name, card, worker }
+  })
   return [...agents.slice(0, 1).map((first) => ({ ...first, path: '' })), ...agents]
+}
+
+function readDescriptions({ assistants, peers, queues, descriptions }: Offer): Map<string, string> {
+  const names = [...assistants, ...peers, ...queues]
+  const read = (written: string): [string, string] => {
+    const [, name = '', text = ''] = /^([^=]+)=(.+)$/s.exec(written) ?? []
+    if (names.includes(name)) return [name, text]
+    throw usageError(
+      `--description must be NAME=TEXT, with one of these names: ${names.join(', ')}`,
+    )
+  }
+  return new Map(descriptions.map(read))
 }

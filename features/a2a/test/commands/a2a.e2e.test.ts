@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
+import type { AgentCard } from '@a2a-js/sdk'
 import type { Assistant } from '@myelin/assistants'
 import { joinRemotely } from '@myelin/assistants/client'
 import { connectControl } from '@myelin/daemon/control'
@@ -123,6 +124,28 @@ test('cancelling the task of a peer aborts its handler', async () => {
   await fetch(`${server.url}/tasks/${task?.id}:cancel`, { method: 'POST', headers, body: '{}' })
   assert.equal((await asked).body.task.status.state, 'TASK_STATE_CANCELED')
   await eventually(() => signal?.aborted === true)
+})
+
+test('each card can have a description of its own', async () => {
+  const queues = ['--queue', 'shop/orders', '--queue', 'other']
+  await using server = await serve(...queues, '--description', 'shop/orders=Finds a=b.')
+  const textsOf = async (name: string) => {
+    const response = await fetch(`${server.url}/${name}/.well-known/agent-card.json`)
+    const { description, skills } = (await response.json()) as AgentCard
+    return [description, skills[0]?.description]
+  }
+  assert.deepEqual(await textsOf('shop:orders'), ['Finds a=b.', 'Finds a=b.'])
+  assert.match(`${await textsOf('other')}`, /^The queue other/)
+  const wrong = await runMyelin([
+    'a2a',
+    'serve',
+    'human',
+    '--description',
+    'Helps.',
+    '--home',
+    home,
+  ])
+  assert.deepEqual([wrong.code, /NAME=TEXT.*human/.test(wrong.stderr)], [2, true])
 })
 
 test('the agent tells what became of a letter, however many were sent after it', async () => {

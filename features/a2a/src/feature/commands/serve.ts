@@ -34,6 +34,12 @@ export const a2aServe = defineA2a({
       repeats: true,
       describes: 'Also offer this queue: each message becomes a job, whose parts stream.',
     },
+    description: {
+      kind: 'text',
+      value: 'NAME=TEXT',
+      repeats: true,
+      describes: 'What the card of this assistant, peer or queue says that it does.',
+    },
     type: {
       kind: 'text',
       value: 'TYPE',
@@ -65,7 +71,7 @@ export const a2aServe = defineA2a({
     'myelin a2a serve reviewer',
     'myelin a2a serve human --port 4100',
     'myelin a2a serve --peer bob --type data',
-    'myelin a2a serve --queue shout',
+    'myelin a2a serve --queue shout --description "shout=Writes a text in capitals."',
   ],
   run: async ({ options, operands, environment, host, output, signal }) => {
     const { assistant: assistants } = operands
