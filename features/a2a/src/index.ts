@@ -17,6 +17,7 @@
  * ```
  */
 export { bearerSecurity } from './agent-card.ts'
+export type { A2aConversation } from './conversation.ts'
 export { forwardRequests } from './forward-requests.ts'
 export { type JobWorkerOptions, jobWorker, type ServedJobs } from './job-worker.ts'
 export { LetterWorkers } from './letter-worker.ts'

@@ -5,6 +5,7 @@ import { TaskState } from '@a2a-js/sdk'
 import { TaskNotCancelableError, UnsupportedOperationError } from '@a2a-js/sdk/errors'
 import { describeError, MyelinError, sleep, withoutCauses } from '@myelin/base'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
+import { conversationOf, namesOf } from './conversation.ts'
 import { jobInputOf, partOf, repeats } from './job-parts.ts'
 import { jobRetryMs } from './limits.ts'
 import { textPart } from './part-text.ts'
@@ -14,8 +15,13 @@ import type { A2aWorker, TaskHandle } from './turn.ts'
 /** After these, the job may still go on. */
 const absences = ['JOB_CLOSED', 'NODE_DAEMON_ABSENT']
 
+export interface JobWorkerOptions extends SharedOptions {
+  /** Makes the input of each job an `A2aConversation`, with the earlier turns of its context. */
+  readonly withHistory?: boolean | undefined
+}
+
 /** The options of `agent.jobs.submit` that all jobs of an A2A agent get. */
-export interface JobWorkerOptions {
+interface SharedOptions {
   readonly at?: string | undefined
   readonly priority?: number | undefined
   readonly attempts?: number | undefined
@@ -24,13 +30,15 @@ export interface JobWorkerOptions {
   readonly keepMs?: number | undefined
 }
 
+/** What `jobWorker` gives to each job. */
+export interface ServedJobNames {
+  readonly idempotencyKey: string
+  readonly labels: Readonly<Record<string, string>>
+}
+
 /** What `jobWorker` uses of `agent.jobs`. */
 export interface ServedJobs {
-  submit(
-    queue: string,
-    input: unknown,
-    options: JobWorkerOptions & { readonly idempotencyKey: string },
-  ): Promise<ServedJob>
+  submit(queue: string, input: unknown, options: SharedOptions & ServedJobNames): Promise<ServedJob>
   get(id: string, options: Pick<JobWorkerOptions, 'at'>): Promise<ServedJob>
 }
 
@@ -48,11 +56,13 @@ const jobWorkerRules: OptionRules<JobWorkerOptions> = {
   backoffMs: is.number,
   timeLimitMs: is.number,
   keepMs: is.number,
+  withHistory: is.flag,
 }
 
 /**
  * Makes each message a job in a queue of `agent.jobs`. Its parts stream as the artifact `output`,
  * and its result is the artifact `result`. A task goes on after a restart of a server with a home.
+ * Each job has the labels `a2a-client` and `a2a-conversation`.
  */
 export function jobWorker(
   jobs: ServedJobs,
@@ -60,13 +70,21 @@ export function jobWorker(
   options: JobWorkerOptions = {},
 ): A2aWorker {
   checkOptions('jobWorker', options, jobWorkerRules)
+  const { withHistory = false, ...shared } = options
   const running = new Map<string, TaskHandle>()
-  const jobOf = async ({ id, book, task }: TaskHandle): Promise<ServedJob> => {
+  const jobOf = async (handle: TaskHandle): Promise<ServedJob> => {
+    const { id, book, task } = handle
     const known = book.database.marked(`job ${id}`)?.value
     if (known !== undefined) return await jobs.get(known, { at: options.at })
-    const input = jobInputOf(task?.history[0]?.parts ?? [])
-    const job = await jobs.submit(queue, input, { ...options, idempotencyKey: `a2a ${id}` })
-    if (book.database.isOpen) book.database.mark(`job ${id}`, { task: id, value: job.id })
+    const input = withHistory
+      ? fixedConversation(handle)
+      : jobInputOf(task?.history[0]?.parts ?? [])
+    const { client, conversation } = namesOf(handle)
+    const labels = { 'a2a-client': client, 'a2a-conversation': conversation }
+    const job = await jobs.submit(queue, input, { ...shared, idempotencyKey: `a2a ${id}`, labels })
+    if (!book.database.isOpen) return job
+    book.database.mark(`job ${id}`, { task: id, value: job.id })
+    if (withHistory) book.database.mark(`input ${id}`, { task: id, value: '' })
     return job
   }
   const run = async (task: TaskHandle): Promise<void> => {
@@ -99,6 +117,15 @@ export function jobWorker(
         throw new TaskNotCancelableError(`the job of the task ${id} has ended`)
     },
   }
+}
+
+/** A job that is submitted again must have the same input, even if other turns have ended since. */
+function fixedConversation(task: TaskHandle): unknown {
+  const { id, book } = task
+  const stored = book.database.marked(`input ${id}`)?.value
+  const value = stored || JSON.stringify(conversationOf(task))
+  if (!stored) book.database.mark(`input ${id}`, { task: id, value })
+  return JSON.parse(value)
 }
 
 /** Resolves when the task or the server has ended. */

@@ -68,5 +68,11 @@ export const gatherMsMin = 20
 export const gatherBytesPerMs = 4 * kib
 /** How often a queue that cannot be reached is tried, in ms. */
 export const jobRetryMs = 1000
+/** The earlier turns that a handler gets with a message. Older ones are left out. */
+export const historyTurnsMax = 200
+/** The JSON of those turns. */
+export const historyBytesMax = mib
+/** A longer client name or context id becomes its digest, so that both fit one label of a job. */
+export const plainNameBytesMax = 127
 
 assert(taskBytesMax > requestBytesMax, 'a task that began with the longest message can go on')

@@ -42,11 +42,12 @@ export class TaskHandle {
   readonly id: string
   readonly contextId: string
   readonly book: TaskBook
-  readonly #owner: TaskOwner
+  /** `AGENT/CLIENT`: the path of the agent, and the only client that may see the task. */
+  readonly owner: TaskOwner
 
   constructor(book: TaskBook, owner: TaskOwner, task: { id: string; contextId: string }) {
     this.book = book
-    this.#owner = owner
+    this.owner = owner
     this.id = task.id
     this.contextId = task.contextId
   }
@@ -87,7 +88,7 @@ export class TaskHandle {
   }
 
   protected add(event: Parameters<TaskBook['add']>[2]): void {
-    this.book.add(this.#owner, this.id, event)
+    this.book.add(this.owner, this.id, event)
   }
 }
 

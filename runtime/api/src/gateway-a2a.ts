@@ -1,6 +1,7 @@
 // The published names of `myelin/gateway/a2a`.
 
 export {
+  type A2aConversation,
   type A2aHttpServer,
   type A2aServerOptions,
   type A2aWorker,

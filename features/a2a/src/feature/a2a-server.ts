@@ -28,6 +28,7 @@ export interface A2aServerRequest {
   readonly peer: readonly string[]
   readonly queue: readonly string[]
   readonly description: readonly string[]
+  readonly history: boolean
   readonly type: string | undefined
   readonly cert: string | undefined
   readonly key: string | undefined
@@ -79,6 +80,7 @@ export async function openA2aServer(
     peers,
     queues,
     descriptions: request.description,
+    withHistory: request.history,
     jobs,
     type,
     workers,

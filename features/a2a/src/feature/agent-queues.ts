@@ -4,14 +4,14 @@
 import { describeError, MyelinError } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
 import { GatewayError } from '@myelin/gateway'
-import type { ServedJob, ServedJobs } from '../job-worker.ts'
+import type { ServedJob, ServedJobNames, ServedJobs } from '../job-worker.ts'
 import type { OutputEvent } from '../task-output.ts'
 
 type AboutJob = { readonly id: string }
 
 export interface QueueMethods {
   'job-submit': {
-    params: { readonly queue: string; readonly input: unknown; readonly idempotencyKey: string }
+    params: ServedJobNames & { readonly queue: string; readonly input: unknown }
     result: AboutJob
   }
   'job-list': { params: { readonly queue: string; readonly limit: number }; result: object }
@@ -44,9 +44,9 @@ export class AgentQueues implements ServedJobs, AsyncDisposable {
   async submit(
     queue: string,
     input: unknown,
-    { idempotencyKey }: { readonly idempotencyKey: string },
+    { idempotencyKey, labels }: ServedJobNames,
   ): Promise<ServedJob> {
-    const order = { queue, input, idempotencyKey }
+    const order = { queue, input, idempotencyKey, labels }
     return this.#job((await this.#use((calls) => calls.call('job-submit', order))).id)
   }
 

@@ -53,7 +53,7 @@ export function offeredAgents(offer: Offer): readonly OfferedAgent[] {
       name: queue.replaceAll('/', ':'),
       given: queue,
       description: `The queue ${queue}. Each message becomes a job.`,
-      worker: jobWorker(offer.jobs, queue),
+      worker: jobWorker(offer.jobs, queue, { withHistory: offer.withHistory }),
       abilities: working,
     })),
   ]

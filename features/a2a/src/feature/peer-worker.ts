@@ -4,6 +4,7 @@
 import { UnsupportedOperationError } from '@a2a-js/sdk/errors'
 import { utf8Decode, utf8Encode } from '@myelin/base'
 import type { AgentCalls } from '@myelin/command'
+import { conversationOf } from '../conversation.ts'
 import { requireReadable } from '../part-text.ts'
 import { TaskOutput } from '../task-output.ts'
 import type { A2aWorker, Turn } from '../turn.ts'
@@ -25,13 +26,16 @@ export interface PeerMethods {
 export interface PeerWorkerParts {
   /** The type of the requests to peers. */
   readonly type: string
+  /** Whether handlers get an `A2aConversation` in place of the message alone. */
+  readonly withHistory: boolean
   readonly connect: () => Promise<AgentCalls<PeerMethods>>
 }
 
-export function peerWorker(to: string, { type, connect }: PeerWorkerParts): A2aWorker {
+export function peerWorker(to: string, parts: PeerWorkerParts): A2aWorker {
+  const { type, withHistory, connect } = parts
   const asking = new Map<string, AbortController>()
   const ask = async (turn: Turn, signal: AbortSignal): Promise<void> => {
-    const payload = utf8Encode(turn.text)
+    const payload = utf8Encode(withHistory ? JSON.stringify(conversationOf(turn)) : turn.text)
     await using calls = await connect()
     signal.throwIfAborted()
     const isCustom = !['data', 'echo'].includes(type)
@@ -46,11 +50,11 @@ export function peerWorker(to: string, { type, connect }: PeerWorkerParts): A2aW
     turn.complete()
   }
   return {
-    check: ({ parts }, task) => {
+    check: (message, task) => {
       // The answer to either message would end the task.
       if (task !== undefined)
         throw new UnsupportedOperationError('a request has one message; begin another task')
-      requireReadable(parts)
+      requireReadable(message.parts)
     },
     receive: async (turn) => {
       const stop = new AbortController()

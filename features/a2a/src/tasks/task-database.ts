@@ -237,9 +237,10 @@ export class TaskDatabase implements Disposable {
     return this.#all(query, caller, after).map(({ id }) => id as string)
   }
 
-  /** The tasks of a context that are in one of these states. */
+  /** The tasks of a context that are in one of these states, the one that changed last first. */
   inContext(owner: TaskOwner, context: string, states: readonly number[]): string[] {
-    const query = `SELECT id FROM task WHERE owner = ? AND context = ? AND state IN (${states.join()})`
+    const query = `SELECT id FROM task WHERE owner = ? AND context = ? AND state IN (${states.join()})
+      ORDER BY changed DESC, id DESC`
     return this.#all(query, owner, context).map(({ id }) => id as string)
   }
 

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import type { AgentCard } from '@a2a-js/sdk'
+import type { A2aConversation } from '@myelin/a2a'
 import type { Assistant } from '@myelin/assistants'
 import { joinRemotely } from '@myelin/assistants/client'
 import { connectControl } from '@myelin/daemon/control'
@@ -43,8 +44,8 @@ const ownHeader = () => ({
   authorization: `Bearer ${readFileSync(join(home, 'myelin-a2a-token'), 'utf8').trim()}`,
 })
 
-async function post(url: string, text: string, headers: object = ownHeader()) {
-  const message = { messageId: text, role: 'ROLE_USER', parts: [{ text }] }
+async function post(url: string, text: string, headers: object = ownHeader(), contextId = '') {
+  const message = { messageId: text, contextId, role: 'ROLE_USER', parts: [{ text }] }
   const response = await fetch(`${url}/message:send`, {
     method: 'POST',
     headers: { 'a2a-version': '1.0', 'content-type': 'application/json', ...headers },
@@ -124,6 +125,28 @@ test('cancelling the task of a peer aborts its handler', async () => {
   await fetch(`${server.url}/tasks/${task?.id}:cancel`, { method: 'POST', headers, body: '{}' })
   assert.equal((await asked).body.task.status.state, 'TASK_STATE_CANCELED')
   await eventually(() => signal?.aborted === true)
+})
+
+test('with --history, peers and queues get the conversation of the client that has written', async () => {
+  await using dave = await createAgent({ name: 'dave' })
+  await dave.join((await runMyelin(['invite', '--role', 'member', ...words])).stdout.trim(), {
+    roles: ['member'],
+  })
+  const answer = ({ conversation, messages }: A2aConversation) =>
+    `${conversation}: ${messages.map(({ content }) => content).join()}`
+  dave.handle('data', ({ payload }) => Buffer.from(answer(JSON.parse(`${Buffer.from(payload)}`))))
+  dave.jobs.work<A2aConversation>('chat', ({ input }) => answer(input), { at: 'laptop' })
+  const token = (await runMyelin(['a2a', 'token', 'eve', '--home', home])).stdout.trim()
+  await using server = await serve('--peer', 'dave', '--queue', 'chat', '--history')
+  for (const name of ['dave', 'chat']) {
+    const say = async (text: string, headers = ownHeader()) =>
+      (await post(`${server.url}/${name}`, text, headers, 'c')).body.task.artifacts[0].parts[0].text
+    assert.equal(await say('a'), 'local/c: a')
+    assert.equal(await say('x', { authorization: `Bearer ${token}` }), 'eve/c: x')
+    assert.equal(await say('b'), 'local/c: a,local/c: a,b')
+  }
+  const found = await dave.jobs.list({ at: 'laptop', labels: { 'a2a-conversation': 'local/c' } })
+  assert.equal(found.length, 2)
 })
 
 test('each card can have a description of its own', async () => {

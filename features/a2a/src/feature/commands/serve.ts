@@ -34,6 +34,10 @@ export const a2aServe = defineA2a({
       repeats: true,
       describes: 'Also offer this queue: each message becomes a job, whose parts stream.',
     },
+    history: {
+      kind: 'flag',
+      describes: 'Give queues and peers the client and the whole conversation with each message.',
+    },
     description: {
       kind: 'text',
       value: 'NAME=TEXT',
@@ -71,6 +75,7 @@ export const a2aServe = defineA2a({
     'myelin a2a serve reviewer',
     'myelin a2a serve human --port 4100',
     'myelin a2a serve --peer bob --type data',
+    'myelin a2a serve --queue chat --history',
     'myelin a2a serve --queue shout --description "shout=Writes a text in capitals."',
   ],
   run: async ({ options, operands, environment, host, output, signal }) => {
