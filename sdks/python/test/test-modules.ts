@@ -5,7 +5,7 @@ import { execFile, spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import type { TestContext } from 'node:test'
 import { promisify } from 'node:util'
 import { patientMs } from '@myelin/testkit'
@@ -15,7 +15,6 @@ const folder = resolve(import.meta.dirname, '..')
 
 const environment = {
   ...process.env,
-  PYTHONPATH: join(folder, 'src'),
   PYTHONDONTWRITEBYTECODE: '1',
   ...command,
 }
@@ -28,11 +27,12 @@ function skipWithout(...words: readonly [string, ...string[]]): string | false {
 
 export const skip = skipWithout('python3', '-c', 'import sys; assert sys.version_info >= (3, 14)')
 
-async function python(words: readonly string[]): Promise<string> {
+async function python(words: readonly string[], libraries: readonly string[]): Promise<string> {
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'myelin-python-'))
+  const PYTHONPATH = [join(folder, 'src'), ...libraries].join(delimiter)
   const run = promisify(execFile)('python3', words, {
     cwd: folder,
-    env: { ...environment, XDG_DATA_HOME: scratch.path },
+    env: { ...environment, PYTHONPATH, XDG_DATA_HOME: scratch.path },
     timeout: patientMs(170_000),
   })
   const { stdout, stderr } = await run.catch((error: { stderr: string }) =>
@@ -58,8 +58,12 @@ export function modulesOf(
 }
 
 /** Make a test of each module: all of them together would use up its time limit. */
-export async function runModule(t: TestContext, name: string): Promise<void> {
-  const said = await python(['-m', 'unittest', '--verbose', join('tests', name)])
+export async function runModule(
+  t: TestContext,
+  name: string,
+  libraries: readonly string[] = [],
+): Promise<void> {
+  const said = await python(['-m', 'unittest', '--verbose', join('tests', name)], libraries)
   assert.match(said, /^Ran [1-9]\d* tests?.*\n\nOK/m)
   // What Python skips is a skip of this run too.
   for (const [, title = '', skip = ''] of said.matchAll(/^(.*) \.\.\. skipped ['"](.*)['"]$/gm))

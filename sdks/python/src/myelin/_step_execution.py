@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from ._call_names import CallNames
 from ._job_values import pack_or_refuse
 from ._loop_steps import LoopSteps
 from ._msgpack import Packed
@@ -55,7 +56,8 @@ class StepWork:
 
 
 class StepExecution:
-    def __init__(self, work: StepWork, attempt: int, signal: Signal) -> None:
+    def __init__(self, name: str, work: StepWork, attempt: int, signal: Signal) -> None:
+        self.names = CallNames(name)
         self.work = work
         self.attempt = attempt
         self.signal = signal
@@ -102,6 +104,11 @@ class StepExecution:
             self.signal.raise_if_set()
         return working.result()
 
+    async def stream(self, part: Any) -> None:
+        """Adds a part to the job, which is stored with this step."""
+        room = self._add(part)
+        await (asyncio.sleep(0) if room is None else asyncio.wrap_future(room))
+
     def _run_out_of_time(self) -> MyelinError:
         text = f"it has run for longer than its time limit of {self.work.time_limit_ms} ms"
         self.is_abandoned = True
@@ -128,8 +135,7 @@ class StepExecution:
         async with contextlib.aclosing(given):
             async for part in given:
                 parts.append(part)
-                room = self._add(part)
-                await (asyncio.sleep(0) if room is None else asyncio.wrap_future(room))
+                await self.stream(part)
         return parts
 
     async def _off_loop(self, function: Callable[[], Any]) -> Any:

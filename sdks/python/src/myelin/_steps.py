@@ -198,7 +198,7 @@ class Steps:
     ) -> Generator[StepExecution, None, None]:
         """Tells the agent the ``value`` that the block sets, or its exception, which is then ``raised``."""
         has_signal = work.is_clean_up or work.time_limit_ms is not None
-        step = StepExecution(work, attempt, Signal() if has_signal else self._signal)
+        step = StepExecution(call.name, work, attempt, Signal() if has_signal else self._signal)
         ending.clear()
         with self._lock:
             self._executions.add(step)

@@ -167,7 +167,10 @@ class Agent:
 
     async def _end(self) -> None:
         self.jobs._stop()
-        await self._life.close()
+        try:
+            await self.jobs._stop_tool_calls()
+        finally:
+            await self._life.close()
         await self.jobs._settle()
 
     async def __aenter__(self) -> Agent:

@@ -32,6 +32,9 @@ if TYPE_CHECKING:
 
 log = logging.getLogger("myelin")
 
+# How long a stopped tool call, or an agent that closes, waits for the keeper to confirm the cancellation.
+STOP_SECONDS = 2.0
+
 Function = TypeVar("Function", bound=JobHandler)
 
 
@@ -70,11 +73,13 @@ class Jobs:
         self._spawn: Spawn = asyncio.ensure_future
         self._sessions: dict[WorkerSession, Worker] = {}
         self._failures: set[asyncio.Future[None]] = set()
+        self._tool_calls: set[Callable[[], asyncio.Future[None]]] = set()
+        """Each stops the job of a tool call that is in progress."""
         _fork.watch(self)
 
     def forked(self) -> None:
-        _fork.keep(self._sessions, self._failures)
-        self._sessions, self._failures = {}, set()
+        _fork.keep(self._sessions, self._failures, self._tool_calls)
+        self._sessions, self._failures, self._tool_calls = {}, set(), set()
 
     # Submitting
 
@@ -311,6 +316,10 @@ class Jobs:
         """Closes the workers at once. The agent takes one that ends with its connection for lost."""
         for session in self._here():
             session.stop()
+
+    async def _stop_tool_calls(self) -> None:
+        if stopping := {stop() for stop in self._tool_calls.copy()}:
+            await asyncio.wait(stopping, timeout=STOP_SECONDS)
 
     async def _settle(self) -> None:
         """After the agent has closed, lets the handlers clean up."""

@@ -12,8 +12,10 @@ from functools import partial
 from typing import Any
 
 from . import _tracing
+from ._call_names import CallNames
 from ._calls import given
 from ._job_values import pack, pack_or_refuse, span, span_from
+from ._msgpack import encode
 from ._queue_contracts import Queue, as_input_error, queue_parts
 from ._reports import Reports
 from ._run_facts import RunFacts
@@ -37,7 +39,7 @@ class RunningJob:
     function, and have to be awaited in an ``async`` one. Each needs a name that is unique in its job."""
 
     __slots__ = (
-        *("_facts", "_reports", "_result", "_steps"),
+        *("_facts", "_names", "_reports", "_result", "_steps"),
         *("checkpoint", "id", "input", "keeper", "queue", "submitter"),
     )
 
@@ -51,6 +53,8 @@ class RunningJob:
         """The agent that has submitted the job, on the word of the keeper."""
         self.checkpoint: Any = told.get("checkpoint")
         """What an earlier attempt has saved last, or None."""
+        # An attempt that begins at a checkpoint does not repeat the calls before it, so they count apart.
+        self._names = CallNames(encode(self.checkpoint))
         self._facts = facts
         self._reports = reports
         self._steps = steps
@@ -94,7 +98,9 @@ class RunningJob:
         one, await it for that.
         """
         self._steps.scheduler.report_seen()
-        saved = self._reports.save(pack("checkpoint", checkpoint))
+        packed = pack("checkpoint", checkpoint)
+        self._names.scope = packed.data
+        saved = self._reports.save(packed)
         self._steps.scheduler.hold(saved)
         if running_loop() is None:
             saved.result()
