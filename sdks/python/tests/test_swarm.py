@@ -128,13 +128,13 @@ class Refusing:
     async def request(self, to, type, payload, timeout=None):
         self.asked.append(payload["action"])
         if (reason := next(self.reasons, None)) is not None:
-            raise myelin.MyelinError("FABRIC_HANDLER_REFUSED", reason, "recoverable")
+            raise myelin.MyelinError("FABRIC_HANDLER_REFUSED", reason[1], "recoverable", reason=reason[0])
         return SimpleNamespace(type="task-assignment", value={"kind": "end"})
 
 
 @unittest.skipIf(np is None, "NumPy is not installed")
 class Standby(unittest.IsolatedAsyncioTestCase):
-    reason = "this coordinator is standing by; ask the next one"
+    reason = ("standing_by", "this coordinator is standing by; ask the next one")
 
     async def test_a_worker_waits_until_a_standby_takes_over(self):
         agent = Refusing([self.reason])
@@ -146,7 +146,7 @@ class Standby(unittest.IsolatedAsyncioTestCase):
             await swarm.work(Refusing([self.reason]), "", None, patience=0)
 
     async def test_another_refusal_ends_the_worker_at_once(self):
-        agent = Refusing(["upgrade this worker"])
+        agent = Refusing([("worker_not_accepted", "upgrade this worker")])
         with self.assertRaisesRegex(myelin.MyelinError, "upgrade"):
             await swarm.work(agent, "", None)
         self.assertEqual(agent.asked, ["register"])
