@@ -34,6 +34,7 @@ import { readPolicyFile, watchPolicyFile } from './policy-file.ts'
 import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { unmetRequirement } from './refusals.ts'
 import { isRemoval, keepRevokedAgents, removalReason } from './revoked-agents.ts'
+import { Visitors } from './visitors.ts'
 
 export interface AccessParts {
   readonly configuration: CoreConfiguration
@@ -99,7 +100,9 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     logger.log('warn', 'restore-unconfirmed', {
       mend: restoreConfirmation(configuration.home ?? ''),
     })
+  const visitors = new Visitors(clock)
   const judge = new PeerAuthorizer({
+    visitors,
     isHeld: () => parts.unmet !== undefined || isHeld(),
     ...(parts.unmet !== undefined && { held: unmetRequirement(parts.unmet) }),
     pins,
@@ -146,6 +149,7 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
   const end = () => {
     reload?.[Symbol.dispose]()
     revoked[Symbol.dispose]()
+    visitors[Symbol.dispose]()
     guard.close()
   }
   const settled = async () => {
@@ -154,7 +158,8 @@ export async function openAgentAccess(parts: AccessParts): Promise<AgentAccess> 
     await pins.settled()
   }
   const { keep, refresh } = revoked
-  const access = new AgentAccess(parts, { guard, judge }, { end, rebase, settled, keep, refresh })
+  const state = { end, rebase, settled, keep, refresh }
+  const access = new AgentAccess(parts, { guard, judge, visitors }, state)
   if (configuration.response.isWatching) watching.anomalies = access.anomalies
   return access
 }
@@ -177,6 +182,8 @@ export class AgentAccess {
   readonly guard: Guard
   /** Decides on peers, by whatever path they come. */
   readonly judge: PeerAuthorizer
+  /** @internal */
+  readonly visitors: Visitors
   readonly postQuantum: PostQuantumRule
   readonly responder: Responder
   readonly anomalies: AnomalyWatch
@@ -196,7 +203,11 @@ export class AgentAccess {
 
   constructor(
     parts: AccessParts,
-    { guard, judge }: { readonly guard: Guard; readonly judge: PeerAuthorizer },
+    {
+      guard,
+      judge,
+      visitors,
+    }: Pick<AgentAccess, 'guard' | 'judge'> & { readonly visitors: Visitors },
     state: AccessState,
   ) {
     const { log, random, home } = parts
@@ -204,9 +215,11 @@ export class AgentAccess {
     this.#state = state
     this.guard = guard
     this.judge = judge
+    this.visitors = visitors
     this.postQuantum = judge.postQuantum
     const { verifier } = parts.certificates
     this.#watching.push(
+      visitors.watch((agent) => judge.forget(agent)),
       judge.postQuantum.pins.watch((agent) => judge.forget(agent)),
       home.trust.watch((agent, before, change, isOurs) => {
         if (isOurs) this.#trustChanged(agent, change, before === undefined)

@@ -39,10 +39,12 @@ import { PostQuantumCheck } from './post-quantum-check.ts'
 import type { PostQuantumRule } from './post-quantum-rule.ts'
 import { busy, expulsionOf, held, networkDenied, refusalKind, refusalOf } from './refusals.ts'
 import { isJoinSecret, spendToken, takeToken } from './token-use.ts'
+import type { Visitors } from './visitors.ts'
 
 export interface PeerAuthorizerParts extends FactParts {
   readonly guard: Guard
   readonly tokens: JoinTokenBook
+  readonly visitors: Visitors
   readonly pins: Pick<HybridPins, 'accepts' | 'remember'>
   readonly postQuantum: PostQuantumRule
   readonly log: SecurityLog
@@ -343,7 +345,7 @@ export class PeerAuthorizer {
   }
 
   #decide(candidate: Candidate): Admission | Promise<Admission> {
-    const { guard, tokens, clock } = this.#parts
+    const { guard, tokens, visitors, clock } = this.#parts
     const { peer, credentials, token, remoteAddress, isInitiator } = candidate
     const { agent, name } = peer
     if (!this.accepts(peer)) return { isAdmitted: false, code: 'SESSION_PEER_RECORD' }
@@ -356,15 +358,17 @@ export class PeerAuthorizer {
     if (detail !== undefined) return { isAdmitted: false, code: 'SESSION_POST_QUANTUM_KEY', detail }
     const secret = token !== undefined && isJoinSecret(token) ? token : undefined
     const lent = token === undefined || secret ? undefined : guard.present(agent, token)
-    const ticket = secret && tokens.look(secret, clock.wallMs())
+    const visit = secret && visitors.offered(secret)
+    const ticket = visit ? undefined : secret && tokens.look(secret, clock.wallMs())
     if (secret && ticket?.ok) for (const shown of this.#secretWatchers) shown(agent, secret)
     const invited = ticket?.ok ? ticket.value : undefined
-    const shown = { agent, record: peer, credentials, invited, isPresent: true }
+    const shown = { agent, record: peer, credentials, invited, visit, isPresent: true }
     const facts = { ...factsOf(this.#parts, shown), tokenFault: faultOf(ticket) ?? faultOf(lent) }
     const decision = authorizePeer(facts, (grant) =>
       guard.admits({ peer: agent, name, remoteAddress, isInitiator, ...rightsOf(grant) }),
     )
     if (candidate.isProofPending) return this.#answer(candidate, decision)
+    if (secret && decision.isAdmitted) visitors.enter(agent, secret)
     const pinning = decision.isAdmitted ? this.#keys.pin(candidate) : undefined
     if (decision.isAdmitted) this.#parts.pins.remember(peer)
     // A peer that first shows its certificate after the revocation must gain nothing by leaving it out.

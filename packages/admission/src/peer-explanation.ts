@@ -101,6 +101,7 @@ export const vouchers: Readonly<Record<Voucher, string>> = {
   certificate: 'A trusted authority has certified it',
   loan: 'Another agent lends it rights',
   name: 'It was called by its dark name',
+  visit: 'It visits for a user whom the site has named',
   guest: 'This agent is open to all who know its dark name',
 }
 

@@ -19,6 +19,7 @@ import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
 import type { PeerCertificates } from './certificates/peer-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
+import { trustOfVisit, type Visit, type Visitors } from './visitors.ts'
 
 const unlimited = { state: 'valid', capabilities: 0xff, expiresMs: Infinity } as const
 
@@ -48,6 +49,7 @@ export interface FactParts {
   /** The agents in `relay.use`. */
   readonly relays?: ReadonlySet<string | undefined> | undefined
   readonly certificates?: CertificateRule | undefined
+  readonly visitors?: Pick<Visitors, 'of'> | undefined
   /** Supports agents that nothing else supports. */
   readonly vouch?: ((agent: AgentId) => PeerFacts['trusted']) | undefined
   /** What peers have shown. Undefined if it is not needed. */
@@ -64,6 +66,8 @@ export interface Shown {
   readonly credentials?: Pick<Credentials, 'chain' | 'ocsp'> | undefined
   /** What its join token gives. The roles count as they will be stored when the token is used up. */
   readonly invited?: TokenRights | undefined
+  /** What its token gives, if that is a visitor's. */
+  readonly visit?: Visit | undefined
   /**
    * True if it could show its certificate now. Where a certificate is required, an earlier one is
    * then not enough.
@@ -84,7 +88,7 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
   const entry = invited ? holderEntry(known, invited, { agent, nowMs: 0 }) : known
   const trusted = entry
     ? { by: voucherOf(entry), roles: allRoles(parts, entry, () => certificate) }
-    : vouch?.(agent)
+    : (trustOfVisit(shown.visit ?? parts.visitors?.of(agent)) ?? vouch?.(agent))
   return {
     isSelf: agent === self,
     block,
@@ -136,7 +140,7 @@ export function storedRoles(parts: FactParts, agent: AgentId): readonly string[]
  * so a peer that has lost its entry in the trust store counts as one of these, too.
  */
 export function isAddressedOnly(parts: FactParts, agent: AgentId): boolean {
-  if (entryOf(parts, agent) !== undefined) return false
+  if ((entryOf(parts, agent) ?? parts.visitors?.of(agent)) !== undefined) return false
   if (parts.vouch?.(agent) !== undefined) return true
   return parts.certificates?.roles === undefined || parts.known?.get(agent) === undefined
 }

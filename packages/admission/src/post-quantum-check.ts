@@ -68,13 +68,13 @@ export class PostQuantumCheck {
 
   /** Resolves when the pin is on disk, or holds in memory alone. Undefined if there is none to add. */
   pin(candidate: Candidate): Promise<void> | undefined {
-    const { postQuantum, trust, vouch } = this.#parts
+    const { postQuantum, trust, vouch, visitors } = this.#parts
     const pin = newPin(postQuantum, this.#provedBy(candidate))
     if (pin === undefined) return undefined
     const { agent, key } = pin
-    // Any number of strangers may call a dark domain.
+    // Any number of strangers may call a dark domain or visit a site.
     const isStranger = trust.get(agent) === undefined && postQuantum.pins.get(agent) === undefined
-    if (!candidate.isInitiator && isStranger && vouch?.(agent)) {
+    if (!candidate.isInitiator && isStranger && (vouch?.(agent) ?? visitors?.of(agent))) {
       this.#unpinned.take(agent, () => key)
       return undefined
     }

@@ -7,12 +7,15 @@ import type { Fabric } from '@myelin/fabric'
 import type { Guard } from '@myelin/guard'
 import type { Session } from '@myelin/session'
 import type { PeerAuthorizer } from './peer-authorizer.ts'
+import type { Visitors } from './visitors.ts'
 
 export interface ReviewParts {
   readonly agent: Pick<Fabric, 'expel' | 'disconnect' | 'peers' | 'watchPeers'>
   readonly judge: Pick<PeerAuthorizer, 'review'>
   /** Reports every change that affects judgements. */
   readonly guard: Pick<Guard, 'watch'>
+  /** A visit concerns only the sessions of its own agent. */
+  readonly visitors?: Pick<Visitors, 'watch'>
   readonly clock: Clock
 }
 
@@ -22,7 +25,7 @@ const waitMsMax = 60_000
 const gainWaitMs = 5_000
 
 /** Runs until disposed. */
-export function reviewSessions({ agent, judge, guard, clock }: ReviewParts): Disposable {
+export function reviewSessions({ agent, judge, guard, visitors, clock }: ReviewParts): Disposable {
   let timer: Timer | undefined
   let dueMs = Number.POSITIVE_INFINITY
   let isPlanned = false
@@ -55,6 +58,7 @@ export function reviewSessions({ agent, judge, guard, clock }: ReviewParts): Dis
     clock.defer(review)
   }
   const changes = guard.watch((isGain) => (isGain ? plan(clock.wallMs() + gainWaitMs) : soon()))
+  const visits = visitors?.watch((visitor) => agent.expel(reviewOne, visitor))
   const arrivals = agent.watchPeers((event) => {
     if (event.kind !== 'connected') return
     if (event.peer.expiresMs !== undefined) plan(event.peer.expiresMs)
@@ -68,6 +72,7 @@ export function reviewSessions({ agent, judge, guard, clock }: ReviewParts): Dis
       isOver = true
       timer?.cancel()
       changes[Symbol.dispose]()
+      visits?.[Symbol.dispose]()
       arrivals[Symbol.dispose]()
     },
   }

@@ -1,6 +1,6 @@
 // Uses up the join tokens that peers show, and trusts their holders.
 
-import type { Clock, Result } from '@myelin/base'
+import { type Clock, ok, type Result } from '@myelin/base'
 import type { Guard, SecurityLog } from '@myelin/guard'
 import {
   type AgentId,
@@ -9,11 +9,13 @@ import {
   type Redeemed,
   type TrustStore,
 } from '@myelin/identity'
+import type { Visitors } from './visitors.ts'
 
 interface TokenParts {
   readonly guard: Guard
   readonly tokens: JoinTokenBook
   readonly trust: TrustStore
+  readonly visitors: Visitors
   readonly log: SecurityLog
   readonly clock: Clock
 }
@@ -45,8 +47,9 @@ export async function takeToken(
   agent: AgentId,
   token: Uint8Array,
 ): Promise<Result<unknown, string>> {
-  const { guard, tokens, clock } = parts
+  const { guard, tokens, visitors, clock } = parts
   if (!isJoinSecret(token)) return guard.present(agent, token)
+  if (visitors.offered(token)) return ok(visitors.enter(agent, token))
   const redeemed = tokens.redeem(token, clock.wallMs())
   if (!redeemed.ok) return redeemed
   // Its session is about to end, so the token is used up without effect.

@@ -34,6 +34,8 @@ export type Voucher =
   | 'name'
   /** This agent is open to all. */
   | 'guest'
+  /** It has shown the token of a website's user. */
+  | 'visit'
 
 /** The result of checking a peer's certificate. */
 export type CertificateFinding =

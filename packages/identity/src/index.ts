@@ -95,6 +95,7 @@ export {
   type JoinToken,
   JoinTokenBook,
   type JoinTokenFault,
+  newJoinSecret,
   type Redeemed,
   type TokenRights,
 } from './trust/join-token.ts'

@@ -23,7 +23,7 @@ export class VaultPeers {
   isAnonymous(peer: AgentId): boolean {
     if (this.#hasRoles(peer)) return false
     const decision = this.#access.judge.of(peer)
-    return decision.isAdmitted && (decision.by === 'guest' || decision.by === 'name')
+    return decision.isAdmitted && ['guest', 'name', 'visit'].includes(decision.by)
   }
 
   /** Whether the peer was removed, or its certificate revoked. A block that ends does not count. */

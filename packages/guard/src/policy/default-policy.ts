@@ -32,6 +32,24 @@ const peer: RoleRules = {
   except: typesOfMembers,
 }
 
+/** With those of members, these are all types of the agent's own features. */
+const typesOfFeatures = [
+  'cluster-claim',
+  'cluster-frame',
+  'discovery',
+  'group-frame',
+  'htx-record',
+  'mixed-mail',
+  'myelin-job-*',
+  'onion-peer',
+  'relay-*',
+  'score-call',
+  'threshold-call',
+  'vault-invitation',
+  'vault-parcel',
+  'vault-question',
+]
+
 const liveness = ['heartbeat', 'echo', 'ping', 'pong', 'mesh-*']
 const fromWorker = [
   'coordination',
@@ -98,6 +116,8 @@ export const defaultPolicy: Policy = {
   },
   /** Calls an agent in a dark domain. */
   guest: peer,
+  /** A user of a website. It reaches the handlers of the program, and no queue or other feature. */
+  visitor: { sends: ['*'], receives: ['*'], except: [...typesOfMembers, ...typesOfFeatures] },
   /** A dark domain that this agent calls. It only answers. */
   service: { ...peer, sends: [] },
 }

@@ -77,8 +77,9 @@ export function encodeJoinToken(token: JoinToken): string {
     .put(token.staticKey)
     .u53(token.expiresMs)
     .put(token.secret)
-  writer.u8(token.addresses.length)
-  for (const address of token.addresses) writer.bytes16(utf8Encode(address))
+  const addresses = token.addresses.slice(0, recordAddressesMax)
+  writer.u8(addresses.length)
+  for (const address of addresses) writer.bytes16(utf8Encode(address))
   return encodeTokenText(textPrefix, writer.view())
 }
 
@@ -116,7 +117,7 @@ function issuerRolesOf(secret: Uint8Array): Pick<JoinToken, 'issuerRoles'> {
   return issuerRoles.length > 0 ? { issuerRoles } : {}
 }
 
-function newSecret(random: Random, roles: readonly string[]): Uint8Array {
+export function newJoinSecret(random: Random, roles: readonly string[]): Uint8Array {
   const secret = random.fill(new Uint8Array(tokenSecretBytes))
   const bits = counterparts.reduce((all, [role], bit) => all | (+roles.includes(role) << bit), 0)
   if (bits !== 0) secret.set([...counterpartMark, bits])
@@ -225,19 +226,12 @@ export class JoinTokenBook {
         { kind: 'usage' },
       )
     }
-    const secret = newSecret(options.random, options.roles)
+    const secret = newJoinSecret(options.random, options.roles)
     const expiresMs = Math.floor(options.nowMs) + (options.lifetimeMs ?? tokenLifetimeMs)
     const { issuer, staticKey, addresses, roles, isSwarm = false } = options
     const token = { roles, expiresMs, ...(isSwarm && { isSwarm }) }
     await this.#document.put(hexEncode(sha256(secret)), token)
-    return encodeJoinToken({
-      issuer,
-      staticKey,
-      expiresMs,
-      secret,
-      addresses: addresses.slice(0, recordAddressesMax),
-      isSwarm,
-    })
+    return encodeJoinToken({ issuer, staticKey, expiresMs, secret, addresses, isSwarm })
   }
 
   /** The tokens that can still be used, in the order in which they expire. */

@@ -98,7 +98,8 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     // Publications arrive until the fabric has closed, so this closes after it.
     this[topicRecords] = opened.use(new TopicRecords({ agent: this, clock, logger }))
     opened.defer(() => fabric.close(this.#closeOptions))
-    opened.use(reviewSessions({ agent: fabric, judge: access.judge, guard: access.guard, clock }))
+    const { judge, guard, visitors } = access
+    opened.use(reviewSessions({ agent: fabric, judge, guard, visitors, clock }))
     const { buffers, bandwidth } = parts.environment
     this.metrics = agentMetrics(fabric, state.log, buffers)
     this.contacts = new Contacts(fabric, clock, parts.environment.releases)
@@ -214,6 +215,10 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
 
   invite(options?: JoinTokenOptions): Promise<string> {
     return issueJoinToken({ ...this.#state, fabric: this.fabric }, options)
+  }
+
+  userOf(peer: AgentId): string | undefined {
+    return this.#state.access.visitors.of(peer)?.user
   }
 
   join(token: string, options?: JoinOptions): Promise<AgentId> {

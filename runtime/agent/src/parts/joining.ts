@@ -1,9 +1,9 @@
 // How an agent enters a swarm: with a token that one of its members has issued.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { AgentAccess } from '@myelin/admission'
+import type { AgentAccess, Visitors } from '@myelin/admission'
 import { unknownRole } from '@myelin/admission'
-import { type Clock, MyelinError, type Random } from '@myelin/base'
+import { type Clock, MyelinError, type Random, utf8Encode } from '@myelin/base'
 import { is, optionCheck, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
 import { NodeError } from '@myelin/feature'
@@ -13,8 +13,10 @@ import { noteJoin } from '@myelin/home'
 import {
   type AgentId,
   decodeJoinToken,
+  encodeJoinToken,
   issuerEntry,
   type JoinTokenFault,
+  newJoinSecret,
   peerRole,
   type TrustEntry,
 } from '@myelin/identity'
@@ -22,9 +24,14 @@ import { splitPeer } from '@myelin/transport'
 import { withUrlPath } from '@myelin/transport/url-path'
 
 export interface JoinTokenOptions {
-  /** What the joining agent may do. By default it is a `peer`: messages, streams, mail and its own jobs. */
+  /**
+   * The id of a user who has logged in to your site. The holder is then trusted only until the token expires, and nothing
+   * is stored (docs/guides/web-pages.md#visitors).
+   */
+  readonly user?: string | undefined
+  /** What the joining agent may do. By default it is a `peer`: messages, streams, mail and its own jobs. With `user`, it is a `visitor`. */
   readonly roles?: readonly string[]
-  /** One day by default. */
+  /** One day by default, and 15 minutes with `user`. */
   readonly lifetimeMs?: number | undefined
   /** Where the joining agent finds this one, instead of the addresses on which it listens. */
   readonly addresses?: readonly string[] | undefined
@@ -51,7 +58,9 @@ export interface JoiningParts {
     readonly websocket: { readonly path: string }
   }
   readonly memory: Pick<PeerMemory, 'remember'>
-  readonly access: Pick<AgentAccess, 'guard' | 'refresh' | 'trustByToken'>
+  readonly access: Pick<AgentAccess, 'guard' | 'refresh' | 'trustByToken'> & {
+    readonly visitors: Visitors
+  }
   readonly clock: Clock
   readonly random: Random
 }
@@ -63,6 +72,11 @@ const checkOptions = optionCheck(
 const sessionEnds = /^SESSION_(?:CLOSED|GOING_AWAY|NOT_TRUSTED)$/
 /** Each side may end a session for its new roles. */
 const presentationsMax = 3
+
+const visitMsDefault = 15 * 60_000
+/** One line that fits the label of a job. */
+const userPattern = /^[^\p{Cc}\p{Cs}]+$/u
+const userBytesMax = 256
 
 const tokenHints: Readonly<Record<JoinTokenFault, string>> = {
   token_text: 'copy it whole, from "myelin-join-" on',
@@ -76,26 +90,49 @@ export async function issueJoinToken(
   options: JoinTokenOptions = {},
 ): Promise<string> {
   checkOptions('invite', options, {
+    user: is.text,
     roles: rolesRule,
     lifetimeMs: is.number,
     addresses: is.list,
     isSwarm: is.flag,
   })
-  const { roles = [peerRole], lifetimeMs, isSwarm } = options
+  const { user, roles = [user === undefined ? peerRole : 'visitor'], lifetimeMs, isSwarm } = options
+  if ('user' in options) requireUser(options)
   if (options.roles === undefined) requireDefined(access, roles)
-  const { addresses = [...configuration.announce, ...fabric.addresses] } = options
-  return await home.tokens.issue({
+  const { announce } = configuration
+  // A browser asks its user before a public page may call a private address.
+  const isPublic = user !== undefined && announce.length > 0
+  const { addresses = isPublic ? announce : [...announce, ...fabric.addresses] } = options
+  const issuing = {
     issuer: fabric.id,
     staticKey: home.keys.staticKey.publicKey,
     addresses: withUrlPath(addresses, configuration.websocket.path).map(
       (address) => splitPeer(address).address,
     ),
-    roles,
-    nowMs: clock.wallMs(),
-    random,
-    ...(lifetimeMs !== undefined && { lifetimeMs }),
-    ...(isSwarm && { isSwarm }),
-  })
+  }
+  if (user === undefined)
+    return await home.tokens.issue({
+      ...issuing,
+      roles,
+      nowMs: clock.wallMs(),
+      random,
+      ...(lifetimeMs !== undefined && { lifetimeMs }),
+      ...(isSwarm && { isSwarm }),
+    })
+  const secret = newJoinSecret(random, roles)
+  const expiresMs = Math.floor(clock.wallMs() + (lifetimeMs ?? visitMsDefault))
+  access.visitors.offer(secret, { user, roles, expiresMs })
+  return encodeJoinToken({ ...issuing, secret, expiresMs })
+}
+
+/** `undefined` is refused too: a request without a login would otherwise get the lasting token of a peer. */
+function requireUser({ user, isSwarm }: JoinTokenOptions): void {
+  const isLine = typeof user === 'string' && userPattern.test(user)
+  if (isLine && utf8Encode(user).length <= userBytesMax && !isSwarm) return
+  const message = isSwarm
+    ? 'a visitor cannot be introduced to a swarm; leave out "isSwarm"'
+    : `"user" must be the id of a logged-in user, as one line of 1 to ${userBytesMax} bytes`
+  throw new NodeError('NODE_JOIN', message, { kind: 'usage' })
 }
 
 /**

@@ -143,6 +143,8 @@ export interface OwnMembers extends AsyncDisposable {
 
   /** Creates a token with which one other agent can join. */
   invite(options?: JoinTokenOptions): Promise<string>
+  /** The user for whom a peer visits, by its token of `invite({ user })`. Undefined for any other peer, and after the visit. */
+  userOf(peer: AgentId): string | undefined
   /** Joins the swarm of an agent that has issued a token. Throws `NODE_JOIN` for a token that cannot be used. */
   join(token: string, options?: JoinOptions): Promise<AgentId>
   /** Opens a session with a peer, if there is none. */

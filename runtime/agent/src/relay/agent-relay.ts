@@ -133,7 +133,7 @@ export async function openAgentRelay(parts: AgentRelayParts): Promise<AgentRelay
   }
   const intake = opened.use(await openIntake(parts, askKeepers))
   registerRelayTypes(agent.fabric)
-  opened.use(learnRecords(agent.fabric, records))
+  opened.use(learnRecords(agent, records))
   // Keepers bring mail at once. Before the stored records and the mesh are there, its senders would be refused.
   const closed = Promise.withResolvers<false>()
   const isStarted = Promise.race([parts.started, closed.promise])
@@ -275,9 +275,14 @@ async function trustRelay(
   await trust.add({ agent: relay, roles: ['relay'], source: 'configuration', addedMs })
 }
 
-function learnRecords(fabric: Fabric, records: PeerRecordStore): Disposable {
+/** Most visitors of a site have another key at each load, so their records are of no later use. */
+function learnRecords(
+  { fabric, security }: AgentRelayParts['agent'],
+  records: PeerRecordStore,
+): Disposable {
   return fabric.watchPeers((event) => {
-    const record = event.kind === 'connected' ? fabric.known(event.peer.agent)?.record : undefined
+    if (event.kind !== 'connected' || security.access.visitors.of(event.peer.agent)) return
+    const record = fabric.known(event.peer.agent)?.record
     if (record !== undefined) records.learn(record)
   })
 }

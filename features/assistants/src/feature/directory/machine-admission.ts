@@ -11,7 +11,7 @@ export type MachineAdmission = 'admitted' | 'lapsed' | 'unknown' | 'shut-out'
 
 export function admissionOf(decision: PeerDecision): MachineAdmission {
   if (decision.isAdmitted)
-    return decision.by === 'name' || decision.by === 'guest' ? 'shut-out' : 'admitted'
+    return ['name', 'guest', 'visit'].includes(decision.by) ? 'shut-out' : 'admitted'
   // Such a block ends by itself, and nothing passes while it lasts.
   if (decision.reason === 'blocked') return 'admitted'
   if (isLapse(decision.reason)) return 'lapsed'
