@@ -22,7 +22,7 @@ import { endAbandoned } from './abandoned.ts'
 import type { AddressBook, PeerTarget } from './address-book.ts'
 import type { CircuitOptions, CircuitState } from './circuit-breaker.ts'
 import { isShortCut } from './detours.ts'
-import { Dialer, type LinkOptions } from './dialer.ts'
+import { Dialer, type LinkOptions, type TokenSource } from './dialer.ts'
 import { FabricError } from './errors.ts'
 import { endUnhealthy, leave, retire } from './handover.ts'
 import type { HealthFault } from './health.ts'
@@ -212,6 +212,10 @@ export class Connections {
     this.#parts.closing.throwIfAborted()
     this.requireReachable(agent)
     return this.keeper.keep(agent, options)
+  }
+
+  get tokenSources(): Map<AgentId, TokenSource> {
+    return this.#dialer.tokenSources
   }
 
   /** Throws `FABRIC_PEER_UNKNOWN` for a peer without a session and without an address. */

@@ -40,6 +40,9 @@ export interface ConnectOptions {
   readonly token?: Uint8Array | undefined
 }
 
+/** Gives the token for one attempt to connect. */
+export type TokenSource = (signal: AbortSignal) => Promise<Uint8Array>
+
 export interface LinkOptions extends ConnectOptions {
   /** The message that causes the attempt, if it may leave with the first packet. */
   readonly early?: EarlyOffer | undefined
@@ -76,6 +79,8 @@ export interface DialerParts {
 const ownPort = /^\/ip[46]\/[^/]+\/(?:tcp|udp)\/\d+(?!.*\/p2p)/
 
 export class Dialer {
+  /** For peers that admit this agent only with a new token. */
+  readonly tokenSources = new Map<AgentId, TokenSource>()
   readonly #parts: DialerParts
   readonly #circuits: Circuits
   readonly #dialing = new Map<AgentId, Dialing>()
@@ -185,6 +190,8 @@ export class Dialer {
       )
     }
     const signal = this.#signalOf(options)
+    const source = this.tokenSources.get(agent)
+    const token = options.token ?? (source && (await source(signal)))
     const left = new Set(directFirst(this.#withoutOwn(agent, known)))
     const failures: Failure[] = []
     let refusal: Failure | undefined
@@ -201,7 +208,7 @@ export class Dialer {
       if (answer === undefined) break
       const startMs = environment.clock.monotonicMs()
       try {
-        return await this.#enter(agent, answer, { ...options, signal })
+        return await this.#enter(agent, answer, { ...options, token, signal })
       } catch (error) {
         if (signal.aborted) throw signal.reason
         refused(error as SessionError, environment.clock.monotonicMs() - startMs)

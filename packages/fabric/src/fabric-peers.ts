@@ -134,6 +134,11 @@ export class FabricPeers {
     return this.#parts.connections.keep(this.targets.other(to), options)
   }
 
+  /** Each later attempt to connect to the peer shows a token from `source`. @internal */
+  dialWithTokens(peer: AgentId, source: (signal: AbortSignal) => Promise<Uint8Array>): void {
+    this.#parts.connections.tokenSources.set(peer, source)
+  }
+
   async showAccessToken(
     to: PeerTarget,
     token: Uint8Array,

@@ -9,7 +9,7 @@ import {
   type PeerFacts,
   type SecurityLog,
 } from '@myelin/guard'
-import type { AgentId, TrustStore } from '@myelin/identity'
+import type { AgentId, TrustEntry, TrustStore } from '@myelin/identity'
 import type { Admission, Candidate } from '@myelin/session'
 
 export interface PeerAuthorizerParts {
@@ -20,6 +20,8 @@ export interface PeerAuthorizerParts {
 }
 
 export class PeerAuthorizer {
+  /** Trust that comes before the store's: of a join in progress, and of a visit. */
+  readonly unstored = new Map<AgentId, TrustEntry>()
   readonly #parts: PeerAuthorizerParts
 
   constructor(parts: PeerAuthorizerParts) {
@@ -36,7 +38,7 @@ export class PeerAuthorizer {
 
   of(agent: AgentId): PeerDecision {
     const { self, trust, guard } = this.#parts
-    const entry = trust.get(agent)
+    const entry = this.unstored.get(agent) ?? trust.get(agent)
     const facts: PeerFacts = {
       isSelf: agent === self,
       block: guard.isBlocked(agent) ? 'blocked' : undefined,

@@ -12,9 +12,10 @@ import {
 } from '@myelin/fabric'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import { forgetPeer, rememberedPeers } from './home/joined-peers.ts'
-import { type JoiningParts, type JoinOptions, join } from './joining.ts'
+import { type JoinOptions, join } from './joining.ts'
+import { type Login, type VisitingParts, visit } from './visiting.ts'
 
-export interface BrowserAgentParts extends JoiningParts {
+export interface BrowserAgentParts extends VisitingParts {
   /** Ends the fabric and everything below it. */
   close(options: CloseOptions): Promise<void>
 }
@@ -54,6 +55,7 @@ export class BrowserAgent implements AsyncDisposable {
   readonly #parts: BrowserAgentParts
   /** The peers to which the agent stays connected. */
   readonly #kept = new Map<AgentId, Disposable>()
+  readonly #closed = new AbortController()
   #closing: Promise<void> | undefined
 
   constructor(parts: BrowserAgentParts) {
@@ -106,6 +108,16 @@ export class BrowserAgent implements AsyncDisposable {
     return issuer
   }
 
+  /**
+   * Connects to the agent of this site as its logged-in user, and stays connected while the site gives tokens.
+   * Throws `BROWSER_JOIN` if it gives none.
+   */
+  async visit(login: Login): Promise<AgentId> {
+    const site = await visit(this.#parts, login, this.#closed.signal)
+    this.#keep(site)
+    return site
+  }
+
   /** Calls the agents that this one has joined earlier, and stays connected to them. */
   async rejoin(): Promise<void> {
     const { fabric, store, trust } = this.#parts
@@ -119,6 +131,7 @@ export class BrowserAgent implements AsyncDisposable {
   /** Lets handlers end, closes all sessions, and gives the home free for another tab. */
   close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, closeRules)
+    this.#closed.abort()
     this.#closing ??= this.#parts.close(options)
     return this.#closing
   }
@@ -133,8 +146,13 @@ export class BrowserAgent implements AsyncDisposable {
 
   /** An open session has the roles that the peer had at its beginning, so it ends. */
   #trustChanged(peer: AgentId): void {
-    const { fabric, store, trust } = this.#parts
-    if (trust.get(peer) === undefined) {
+    const { fabric, store, trust, judge } = this.#parts
+    const entry = trust.get(peer)
+    const unstored = judge.unstored.get(peer)
+    judge.unstored.delete(peer)
+    // A join has stored the trust with which its session has begun.
+    if (entry !== undefined && entry.roles === unstored?.roles) return
+    if (entry === undefined) {
       this.#kept.get(peer)?.[Symbol.dispose]()
       this.#kept.delete(peer)
       void forgetPeer(store, peer).catch(() => {})

@@ -3,7 +3,7 @@
 import type { Logger } from '@myelin/base'
 import { exceptionPrinter } from '@myelin/base/exceptions'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { systemRandom as random } from '@myelin/base/system'
 import { type CloseOptions, Fabric } from '@myelin/fabric'
 import { Guard, type Policy, SecurityLog } from '@myelin/guard'
 import { type AgentId, rolesOr } from '@myelin/identity'
@@ -20,6 +20,8 @@ import { PeerAuthorizer } from './admission.ts'
 import { BrowserAgent } from './browser-agent.ts'
 import { type Home, openHome } from './home/home.ts'
 import { OwnRecord } from './own-record.ts'
+import { type PageClock, pageClock } from './page-clock.ts'
+import { watchWakes } from './wake-watch.ts'
 
 /** An agent to trust from the start. */
 export interface TrustedPeer {
@@ -59,6 +61,8 @@ type MembersOf<Features> = Features extends readonly [PageFeature<infer Members>
 export interface PageParts {
   readonly fabric: Fabric
   readonly home: Home
+  readonly clock: PageClock
+  readonly record: OwnRecord
   readonly guard: Guard
   readonly judge: PeerAuthorizer
   readonly logger: Logger
@@ -72,6 +76,7 @@ type End = (closing: CloseOptions) => unknown
 export interface Platform {
   readonly openHome: typeof openHome
   readonly transport: StreamTransport
+  readonly watchWakes?: typeof watchWakes
   /** Ends the refusal "its agent has no address for …". */
   readonly listenAdvice: string
 }
@@ -96,6 +101,7 @@ export async function createAgent<const Features extends readonly PageFeature[] 
   return assembleAgent(options, {
     openHome,
     transport: websocketClient(),
+    watchWakes,
     listenAdvice: 'browsers; start that agent with --listen /ip4/127.0.0.1/tcp/4682/ws',
   })
 }
@@ -118,9 +124,11 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
   }
   try {
     const parts = await openParts(options, platform, ends)
+    const wakes = platform.watchWakes?.(parts.fabric, parts.clock)
+    ends.push(() => wakes?.[Symbol.dispose]())
     const drained = (closing: CloseOptions): Promise<void> =>
       parts.fabric.drain.run(closing.drainMs).then(() => close(closing))
-    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, clock, close: drained })
+    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, close: drained })
     for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
     await agent.rejoin()
     return agent as BrowserAgent & MembersOf<Features>
@@ -136,6 +144,7 @@ async function openParts(
   { openHome, transport }: Platform,
   ends: End[],
 ): Promise<PageParts> {
+  const clock = pageClock()
   const { name = 'page', logger = exceptionPrinter(clock), policy } = options
   const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
@@ -151,7 +160,7 @@ async function openParts(
   const judge = new PeerAuthorizer({ self: keys.agent, trust, guard, log })
   const fabric = new Fabric({
     name,
-    environment: environmentOf({ keys, logger, record, judge }),
+    environment: environmentOf({ keys, logger, clock, record, judge }),
     guard,
     admit: (candidate) => judge.admit(candidate),
     takeToken: async () => ({ ok: false, fault: 'token_unknown' }),
@@ -168,15 +177,21 @@ async function openParts(
   })
   ends.push((closing) => fabric.close(closing))
   home.attend?.(fabric.mailbox)
-  return { fabric, home, guard, judge, logger, ends }
+  return { fabric, home, clock, record, guard, judge, logger, ends }
 }
 
-interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger'> {
+interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger' | 'clock'> {
   readonly record: OwnRecord
   readonly judge: PeerAuthorizer
 }
 
-function environmentOf({ keys, logger, record, judge }: EnvironmentParts): SessionEnvironment {
+function environmentOf({
+  keys,
+  logger,
+  clock,
+  record,
+  judge,
+}: EnvironmentParts): SessionEnvironment {
   return sessionEnvironment({
     clock,
     random,

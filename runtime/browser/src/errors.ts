@@ -4,7 +4,7 @@ import { MyelinError } from '@myelin/base'
 
 /** The codes of `BrowserError`. */
 export type BrowserErrorCode =
-  /** A join token cannot be read, or has expired. */
+  /** A join token cannot be read or has expired, or a site has given none. */
   | 'BROWSER_JOIN'
   /** The home of the agent is open in another tab, or its database cannot be used. */
   | 'BROWSER_HOME'

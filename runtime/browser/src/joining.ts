@@ -4,8 +4,15 @@
 import type { Clock, Store } from '@myelin/base'
 import { checkOptions, is, rolesRule } from '@myelin/base/options'
 import type { Fabric } from '@myelin/fabric'
-import { type AgentId, decodeJoinToken, issuerEntry, type TrustStore } from '@myelin/identity'
+import {
+  type AgentId,
+  decodeJoinToken,
+  issuerEntry,
+  type JoinToken,
+  type TrustStore,
+} from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
+import type { PeerAuthorizer } from './admission.ts'
 import { BrowserError } from './errors.ts'
 import { rememberPeer } from './home/joined-peers.ts'
 
@@ -18,48 +25,59 @@ export interface JoinOptions {
 export interface JoiningParts {
   readonly fabric: Fabric
   readonly trust: TrustStore
+  readonly judge: Pick<PeerAuthorizer, 'unstored'>
   readonly store: Store
   readonly clock: Clock
   readonly transport: StreamTransport
   readonly listenAdvice: string
 }
 
-/** Throws `BROWSER_JOIN` for a token that cannot be used. If joining fails, the issuer has the trust that it had before. */
+/**
+ * Throws `BROWSER_JOIN` for a token that cannot be used. The trust is stored last, so a page that ends
+ * meanwhile has joined or not. A token that has served this agent before serves it again, also when it has expired.
+ */
 export async function join(
-  { fabric, trust, store, clock, transport, listenAdvice }: JoiningParts,
+  parts: JoiningParts,
   text: string,
   options: JoinOptions = {},
 ): Promise<AgentId> {
   checkOptions('join', options, { roles: rolesRule, signal: is.signal })
+  const { fabric, trust, judge, store, clock } = parts
   const { roles, signal } = options
-  const decoded = decodeJoinToken(tokenOf(text))
-  if (!decoded.ok) throw unusable(`it cannot be read (${decoded.fault}); copy it whole`)
-  const { issuer, staticKey, expiresMs, secret } = decoded.value
-  if (clock.wallMs() >= expiresMs) throw unusable('it has expired; ask for a new one')
-  const addresses = decoded.value.addresses.filter((address) => transport.handles(address))
-  if (addresses.length === 0) throw unusable(`its agent has no address for ${listenAdvice}`)
+  const token = readToken(parts, text)
+  const { issuer, staticKey, addresses } = token
   const before = trust.get(issuer)
-  const entry = issuerEntry(before, decoded.value, { named: roles, nowMs: clock.wallMs() })
-  // Also an entry that stays is written: that ends an open session, so the token is shown and spent.
-  await trust.add(entry)
-  fabric.learn({ agent: issuer, addresses, staticKey })
+  if (before === undefined && clock.wallMs() >= token.expiresMs)
+    throw unusable('it has expired; ask for a new one')
+  const entry = issuerEntry(before, token, { named: roles, nowMs: clock.wallMs() })
+  judge.unstored.set(issuer, entry)
   try {
-    await fabric.connect(issuer, { token: secret, signal })
+    // Only a new session shows the token, and has the new roles.
+    await fabric.disconnect(issuer)
+    fabric.learn({ agent: issuer, addresses, staticKey })
+    await fabric.connect(issuer, { token: token.secret, signal })
+    await rememberPeer(store, { agent: issuer, addresses, staticKey })
+    if (entry !== before) await trust.add(entry)
   } catch (error) {
-    if (before === undefined) await trust.lapse(issuer)
-    else await trust.add(before)
+    void fabric.disconnect(issuer).catch(() => {})
     throw error
+  } finally {
+    if (judge.unstored.get(issuer) === entry) judge.unstored.delete(issuer)
   }
-  await rememberPeer(store, { agent: issuer, addresses, staticKey })
   await fabric.whenReady(issuer, signal)
   return issuer
 }
 
-function tokenOf(text: string): string {
-  return text.slice(text.lastIndexOf('#') + 1).trim()
+/** The result has only the addresses that this agent can call. */
+export function readToken({ transport, listenAdvice }: JoiningParts, text: string): JoinToken {
+  const decoded = decodeJoinToken(text.slice(text.lastIndexOf('#') + 1).trim())
+  if (!decoded.ok) throw unusable(`it cannot be read (${decoded.fault}); copy it whole`)
+  const addresses = decoded.value.addresses.filter((address) => transport.handles(address))
+  if (addresses.length === 0) throw unusable(`its agent has no address for ${listenAdvice}`)
+  return { ...decoded.value, secret: decoded.value.secret, addresses }
 }
 
-function unusable(reason: string): BrowserError {
+export function unusable(reason: string): BrowserError {
   return new BrowserError('BROWSER_JOIN', `the join token cannot be used: ${reason}`, {
     kind: 'usage',
   })

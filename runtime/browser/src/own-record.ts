@@ -28,16 +28,19 @@ export class OwnRecord implements Disposable {
     return this.#current
   }
 
+  async renew(): Promise<void> {
+    this.#current = await signedNow(this.#parts)
+    this.#plan()
+  }
+
   [Symbol.dispose](): void {
     this.#timer?.cancel()
   }
 
   #plan(): void {
     const { issuedMs, expiresMs } = this.#current
-    this.#timer = this.#parts.clock.setTimer((expiresMs - issuedMs) / 2, async () => {
-      this.#current = await signedNow(this.#parts)
-      this.#plan()
-    })
+    this.#timer?.cancel()
+    this.#timer = this.#parts.clock.setTimer((expiresMs - issuedMs) / 2, () => this.renew())
   }
 }
 

@@ -1,7 +1,7 @@
 // What the features of Node.js's agents expect, made of the parts of a page. It also adds what the module
 // for pages leaves out and they need: AES-GCM, and the stacks of `using`.
 
-import { systemClock as clock, systemRandom as random } from '@myelin/base/system'
+import { systemRandom as random } from '@myelin/base/system'
 import { aeads } from '@myelin/crypto/browser'
 import { Fabric } from '@myelin/fabric'
 import type { FeatureHost } from '@myelin/feature'
@@ -10,7 +10,7 @@ import type { PageParts } from '../create-agent.ts'
 import { BrowserError } from '../errors.ts'
 import { Stack } from './stack.ts'
 
-export function featureHost({ fabric, home, guard, judge, logger }: PageParts): FeatureHost {
+export function featureHost({ fabric, home, clock, guard, judge, logger }: PageParts): FeatureHost {
   // Under a second URL, a page loads the main module again, with classes and ciphers of its own.
   if (!(fabric instanceof Fabric)) {
     const message =
