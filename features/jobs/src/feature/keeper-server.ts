@@ -20,7 +20,7 @@ import { type Answering, type ByteStream, RpcStream } from '../rpc/rpc-stream.ts
 import type { JobsHost } from './host.ts'
 import { approveType, manageType, resourceOf, submitType, workType } from './names.ts'
 import { transitOf, wideAreaBytesFrom } from './peer-transit.ts'
-import { allows, isInsider } from './rights.ts'
+import { allows, isInsider, reaches } from './rights.ts'
 
 export interface KeeperServerParts {
   readonly host: JobsHost
@@ -251,7 +251,8 @@ export class KeeperServer {
   }
 
   #may(agent: AgentId, type: string, queue: string): boolean {
-    return this.#parts.host.judge.gateOf(agent)?.maySend(type, resourceOf(queue)) === true
+    const gate = this.#parts.host.judge.gateOf(agent)
+    return gate?.maySend(type, resourceOf(queue)) === true && reaches(gate, queue)
   }
 }
 

@@ -2,6 +2,8 @@
 
 /** The stream over which an agent submits and reads jobs. */
 export const submitType = 'myelin-job-submit'
+/** The queues of Myelin itself hold what belongs to users, so only an agent that may manage one reaches it. */
+export const reservedQueuePrefix = 'myelin:'
 /** The stream over which a worker takes jobs. */
 export const workType = 'myelin-job-work'
 /** A right without a message: to see and change the jobs of other submitters. */

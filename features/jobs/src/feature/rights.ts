@@ -7,7 +7,15 @@ import type { ListedPeer } from '../brokers/peer-lists.ts'
 import type { DeedRules, Right } from '../brokers/signer-rights.ts'
 import { submittedMs } from '../job-rules.ts'
 import type { JobsHost } from './host.ts'
-import { approveType, brokerType, manageType, resourceOf, submitType, workType } from './names.ts'
+import {
+  approveType,
+  brokerType,
+  manageType,
+  reservedQueuePrefix,
+  resourceOf,
+  submitType,
+  workType,
+} from './names.ts'
 
 const grants: Readonly<Record<Right | 'submit', (gate: Gate, resource: string) => boolean>> = {
   give: (gate, resource) => gate.hears(workType, resource) === 'allowed',
@@ -40,10 +48,14 @@ export function isGranted(
   { right, queue, isInBroker }: Pick<Claim, 'right' | 'queue' | 'isInBroker'>,
 ): boolean {
   const resource = resourceOf(queue)
-  if (gate === undefined) return false
+  if (gate === undefined || !reaches(gate, queue)) return false
   return (
     (isInBroker === true && gate.maySend(brokerType, resource)) || grants[right](gate, resource)
   )
+}
+
+export function reaches(gate: Gate, queue: string): boolean {
+  return !queue.startsWith(reservedQueuePrefix) || gate.maySend(manageType, resourceOf(queue))
 }
 
 /**
