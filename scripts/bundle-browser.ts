@@ -12,6 +12,7 @@ const root = resolve(import.meta.dirname, '..')
 const entries = {
   browser: 'runtime/api/src/browser.ts',
   embedded: 'runtime/api/src/embedded.ts',
+  'browser-ai-sdk': 'runtime/api/src/browser-ai-sdk.ts',
   'browser-groups': 'runtime/api/src/browser-groups.ts',
   'browser-vaults': 'runtime/api/src/browser-vaults.ts',
 }

@@ -52,6 +52,10 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/feature': experimental('[features of your own](../guides/programs/writing-a-feature.md)'),
   'myelin/embedded': experimental('[agents inside apps](../guides/programs/apps.md)'),
   'myelin/browser': experimental('[agents in web pages](../guides/web-pages.md)'),
+  'myelin/ai-sdk': experimental(
+    '[chats](../guides/chat.md) and the [AI SDK](../frameworks/ai-sdk.md)',
+  ),
+  'myelin/browser/ai-sdk': experimental('[chats in web pages](../guides/chat.md)'),
   'myelin/browser/groups': experimental(
     '[groups in pages and apps](../guides/web-pages.md#groups-and-vaults)',
   ),

@@ -37,6 +37,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     command('swarm'),
     command('site', '[a-z]+'),
   ],
+  'runtime/ai-sdk': ['ai-sdk'],
   'runtime/lint': ['\\blint'],
   // Routes, mixes, dark domains, coding agents and the gossip of claims build on it.
   'features/mesh': ['mesh', 'anycast', 'onion', 'dark', 'assistant', word('(?:mix(?:es)?|claims)')],

@@ -178,6 +178,13 @@ export class Job<Result = unknown, Part = unknown> implements AsyncIterable<Part
     }
   }
 
+  /** The input with which a job was submitted. @internal */
+  static async storedInput(job: Job): Promise<unknown> {
+    const { id, backend, retrier } = job.#parts
+    const input = await retrier.call(backend, () => backend.input({ id, isWhole: true }), {})
+    return input && decodeValue('input', input)
+  }
+
   [Symbol.asyncIterator](): AsyncGenerator<Part, void> {
     return this.parts()
   }

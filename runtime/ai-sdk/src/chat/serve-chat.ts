@@ -1,0 +1,141 @@
+// The server side of `openChat`: a handler for the requests of pages, and a worker for their turns.
+
+import { utf8Encode } from '@myelin/base'
+import { anything, custom, either, flag, oneOf, openRecord, optional } from '@myelin/base/check'
+import { checkOptions, is } from '@myelin/base/options'
+import { type HandlerInput, Refusal } from '@myelin/fabric'
+import { coreOf, type NodeAgent } from '@myelin/node'
+import type { ToolSet } from 'ai'
+import { type ChatEvent, type ChatRequest, chatType, registerChatType } from '../protocol.ts'
+import { Conversation } from './conversation.ts'
+import { answerTurn, type ChatContext, type SettingsSource } from './turn-handler.ts'
+import { chatQueue, type Owner, Turns } from './turns.ts'
+
+export interface ChatOptions {
+  /** How many answers are written at once; 256 by default. */
+  readonly concurrency?: number | undefined
+  /** How long a conversation is kept after its last answer; ten years by default. */
+  readonly keepMs?: number | undefined
+}
+
+const keepMsDefault = 3660 * 86_400_000
+/** That of a job's label. */
+const chatBytesMax = 256
+
+const textLike = (pattern: RegExp) =>
+  custom<string>(
+    'a text',
+    (value) =>
+      typeof value === 'string' && pattern.test(value) && utf8Encode(value).length <= chatBytesMax,
+  )
+const chatId = textLike(/^[^\p{Cc}\p{Cs}]+$/u)
+const requestForm = either(
+  openRecord({ call: oneOf('list') }),
+  either(
+    openRecord({ call: oneOf('delete'), chat: chatId }),
+    openRecord({
+      call: oneOf('watch'),
+      chat: chatId,
+      change: optional(openRecord({ kind: oneOf('append', 'replace', 'continue', 'stop') })),
+      seen: optional(
+        openRecord({ turn: anything, cursor: optional(textLike(/^\d+\.\d+$/)), isEnded: flag }),
+      ),
+    }),
+  ),
+)
+
+/**
+ * Answers the conversations of pages that use `openChat`, and keeps them in the agent's home. `settings` are those of a
+ * `ToolLoopAgent`, or a function that gives them for each turn. Disposing of the result ends that.
+ *
+ * It throws `FABRIC_HANDLER_EXISTS` if the agent serves a chat already.
+ *
+ * @example
+ * serveChat(agent, ({ user }) => ({ model, instructions: `You talk to ${user}.`, tools }))
+ */
+export function serveChat<Tools extends ToolSet = ToolSet>(
+  agent: NodeAgent,
+  settings: SettingsSource<Tools>,
+  options: ChatOptions = {},
+): AsyncDisposable {
+  checkOptions('serveChat', options, { concurrency: is.number, keepMs: is.number })
+  const { concurrency = 256, keepMs = keepMsDefault } = options
+  const disposed = new AbortController()
+  // A watch never ends by itself, so a close would wait for it.
+  const closing = AbortSignal.any([disposed.signal, coreOf(agent).fabric.drain.signal])
+  const service = new ChatService(new Turns(agent, keepMs), closing)
+  registerChatType(agent.types)
+  const handler = agent.handle(chatType, (message) =>
+    service.answer(message, agent.userOf(message.from)),
+  )
+  const worker = agent.jobs.work<ChatContext>(
+    chatQueue,
+    (job) => answerTurn(job, settings as unknown as SettingsSource<ToolSet>),
+    { at: agent.id, concurrency },
+  )
+  return {
+    [Symbol.asyncDispose]: async () => {
+      handler[Symbol.dispose]()
+      await worker.close()
+      disposed.abort(new Refusal('this agent has stopped serving chats'))
+    },
+  }
+}
+
+class ChatService {
+  readonly #turns: Turns
+  readonly #closing: AbortSignal
+  readonly #open = new Map<string, { readonly conversation: Conversation; users: number }>()
+
+  constructor(turns: Turns, closing: AbortSignal) {
+    this.#turns = turns
+    this.#closing = closing
+  }
+
+  answer(message: HandlerInput, user: string | undefined): unknown {
+    const { payload, from } = message
+    if (!requestForm.accepts(payload))
+      throw new Refusal(
+        `this is no request of a chat, whose id is one line of 1 to ${chatBytesMax} bytes`,
+      )
+    const request = payload as ChatRequest
+    const owner = user === undefined ? { peer: from } : { user }
+    if (request.call === 'list') return this.#turns.summaries(owner)
+    if (request.call === 'delete') return this.#delete(owner, request.chat)
+    return this.#watch(owner, request, { user, from }, message.signal)
+  }
+
+  async #delete(owner: Owner, chat: string): Promise<null> {
+    using held = this.#hold(owner, chat)
+    await held.conversation.delete()
+    return null
+  }
+
+  async *#watch(
+    owner: Owner,
+    { chat, change, seen }: ChatRequest & { call: 'watch' },
+    caller: Pick<ChatContext, 'user' | 'from'>,
+    signal: AbortSignal,
+  ): AsyncGenerator<ChatEvent> {
+    using held = this.#hold(owner, chat)
+    if (change !== undefined) await held.conversation.change(change, caller)
+    yield* held.conversation.watch(seen, AbortSignal.any([signal, this.#closing]))
+  }
+
+  #hold(owner: Owner, chat: string): Disposable & { readonly conversation: Conversation } {
+    const key = JSON.stringify([owner, chat])
+    const open = this.#open.get(key) ?? {
+      conversation: new Conversation(this.#turns, owner, chat),
+      users: 0,
+    }
+    this.#open.set(key, open)
+    open.users += 1
+    return {
+      conversation: open.conversation,
+      [Symbol.dispose]: () => {
+        open.users -= 1
+        if (open.users === 0) this.#open.delete(key)
+      },
+    }
+  }
+}
