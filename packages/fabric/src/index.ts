@@ -70,6 +70,7 @@ export type {
   ContractMeshSends,
   ContractTopics,
 } from './contracts/contract-calls.ts'
+export { withContracts } from './contracts/contract-members.ts'
 export type {
   DatagramChannel,
   DatagramEndpoint,

@@ -1,5 +1,6 @@
 // The published names of `myelin/browser`.
 
+export { type Contract, contract } from '@myelin/base/contracts'
 export {
   type BrowserAgent,
   BrowserError,

@@ -19,6 +19,8 @@ import { builtInMessageTypes } from '@myelin/wire'
 import { PeerAuthorizer } from './admission.ts'
 import { BrowserAgent } from './browser-agent.ts'
 import { type Home, openHome } from './home/home.ts'
+import { KeptPeers } from './kept-peers.ts'
+import { ownMembers } from './own-members.ts'
 import { OwnRecord } from './own-record.ts'
 import { type PageClock, pageClock } from './page-clock.ts'
 import { watchWakes } from './wake-watch.ts'
@@ -65,6 +67,7 @@ export interface PageParts {
   readonly record: OwnRecord
   readonly guard: Guard
   readonly judge: PeerAuthorizer
+  readonly kept: KeptPeers
   readonly logger: Logger
   /** What is added here is called before the fabric closes. */
   readonly ends: End[]
@@ -126,11 +129,9 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
     const parts = await openParts(options, platform, ends)
     const wakes = platform.watchWakes?.(parts.fabric, parts.clock)
     ends.push(() => wakes?.[Symbol.dispose]())
-    const drained = (closing: CloseOptions): Promise<void> =>
-      parts.fabric.drain.run(closing.drainMs).then(() => close(closing))
-    const agent = new BrowserAgent({ ...platform, ...parts, ...parts.home, close: drained })
+    const agent = new BrowserAgent(ownMembers({ ...platform, ...parts, ...parts.home, close }))
     for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
-    await agent.rejoin()
+    await parts.kept.rejoin()
     return agent as BrowserAgent & MembersOf<Features>
   } catch (error) {
     await close()
@@ -177,7 +178,8 @@ async function openParts(
   })
   ends.push((closing) => fabric.close(closing))
   home.attend?.(fabric.mailbox)
-  return { fabric, home, clock, record, guard, judge, logger, ends }
+  const kept = new KeptPeers({ ...home, fabric, judge })
+  return { fabric, home, clock, record, guard, judge, kept, logger, ends }
 }
 
 interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger' | 'clock'> {
