@@ -285,7 +285,7 @@ class Agent:
         ``async for part in agent.request_stream(...)``. The handler waits while you are behind, and leaving
         the loop cancels it. If you keep the result in a variable, ``aclose`` does that.
 
-        :param timeout: for the whole answer. Without it, you wait at most 60 seconds for each value.
+        :param timeout: for the whole answer. Without it, you wait as long as the peer is alive.
         """
         name, value = outgoing(type, value)
         options = given(priority=priority, timeoutMs=_ms(timeout), path=path)
