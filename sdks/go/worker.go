@@ -24,6 +24,8 @@ type RunningJob struct {
 	ID    string
 	Queue string
 	Input json.RawMessage
+	// Labels are those of the submitter, or nil.
+	Labels map[string]string
 	// Checkpoint is what an earlier attempt has saved last, or nil.
 	Checkpoint json.RawMessage
 	// Attempt counts from 1.

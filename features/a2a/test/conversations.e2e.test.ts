@@ -93,7 +93,11 @@ test('a long conversation loses its oldest turns, and says how many', async () =
 })
 
 test('every job has labels that no other client can get, and its input stays plain', async () => {
-  agent.jobs.work('plain', ({ input }) => input)
+  const labels: Readonly<Record<string, string>>[] = []
+  agent.jobs.work('plain', (job) => {
+    labels.push(job.labels)
+    return job.input
+  })
   await using client = await serve('plain')
   const senders = [
     ['a', 'seven'],
@@ -105,9 +109,8 @@ test('every job has labels that no other client can get, and its input stays pla
   ] as const
   for (const [from, contextId] of senders)
     assert.equal((await client.say('hi', contextId, from)).artifacts[0].parts[0].text, 'hi')
-  const labels = (await agent.jobs.list({ queue: 'plain' })).map((job) => job.labels)
-  assert.deepEqual(labels.at(-1), { 'a2a-client': 'a', 'a2a-conversation': 'a/seven' })
-  assert.equal(new Set(labels.map((one) => one?.['a2a-conversation'])).size, senders.length)
+  assert.deepEqual(labels[0], { 'a2a-client': 'a', 'a2a-conversation': 'a/seven' })
+  assert.equal(new Set(labels.map((one) => one['a2a-conversation'])).size, senders.length)
 })
 
 test('an unconfirmed job is submitted again with the same history after a restart', async () => {

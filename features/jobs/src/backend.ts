@@ -201,6 +201,7 @@ export interface Assignment {
   readonly journal?: JournalView | undefined
   /** Undefined if the keeper cannot skip the time of a tree of jobs. */
   readonly hasParent?: boolean | undefined
+  readonly labels?: JobOrder['labels']
 }
 
 /**

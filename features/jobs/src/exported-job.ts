@@ -13,7 +13,7 @@ import {
 import { type JobStatus, jobStates } from './backend.ts'
 import { jobError } from './errors.ts'
 import { entryKinds, type JournalEntry, type JournalView } from './journal.ts'
-import { idRule, queueRule } from './options.ts'
+import { idRule, labelsRule, queueRule } from './options.ts'
 
 const format = 'myelin job 1'
 const form = openRecord({
@@ -22,6 +22,7 @@ const form = openRecord({
   queue: queueRule,
   state: oneOf(...jobStates),
   submitter: anyText,
+  labels: optional(labelsRule),
   attempt: count,
   error: optional(anyText),
   retriedAt: count,
@@ -38,7 +39,7 @@ export interface ExportedJob extends Omit<Checked<typeof form>, 'format' | 'inpu
 }
 
 export function encodeExport(
-  { id, queue, state, submitter, attempt, error }: JobStatus,
+  { id, queue, state, submitter, labels, attempt, error }: JobStatus,
   { retriedAt, nowMs, input, entries }: JournalView & Pick<ExportedJob, 'input' | 'entries'>,
 ): string {
   const document: Checked<typeof form> = {
@@ -47,6 +48,7 @@ export function encodeExport(
     queue,
     state,
     submitter,
+    labels,
     attempt,
     error,
     retriedAt,

@@ -29,7 +29,7 @@ export interface HandlerTerms {
 export type RunEnd = { readonly result: Uint8Array } | { readonly error: unknown }
 
 export interface JobFacts
-  extends Pick<Lease, 'id' | 'from' | 'submitter' | 'input' | 'attempt' | 'fence'> {
+  extends Pick<Lease, 'id' | 'from' | 'submitter' | 'input' | 'labels' | 'attempt' | 'fence'> {
   readonly checkpoint: { readonly value: Uint8Array } | undefined
 }
 
@@ -190,7 +190,7 @@ export class HandlerRun {
   }
 
   #describe(): RunningJob {
-    const { id, from, submitter, input, checkpoint } = this.#host.job
+    const { id, from, submitter, input, labels, checkpoint } = this.#host.job
     const { decode = decodeValue, queue } = this.#terms
     const { step, sleep, receive, child, retryAfter } = stepMethods(() => this.#openSteps())
     const current = (): JobFacts => {
@@ -204,6 +204,7 @@ export class HandlerRun {
       queue,
       from,
       submitter,
+      labels: { ...labels },
       get attempt() {
         return current().attempt
       },

@@ -8,6 +8,7 @@ import type {
   HandlerPayload,
 } from '@myelin/base/contracts'
 import type { AgentId } from '@myelin/identity'
+import type { Labels } from './job-names.ts'
 import type { ChildOptions, ReceiveOptions, StepOptions } from './options.ts'
 
 /** A message whose signature, and the right of whose sender, this worker has checked. */
@@ -136,6 +137,8 @@ export interface RunningJob<Input = unknown, Saved = unknown> extends JobSteps {
   readonly id: string
   readonly queue: string
   readonly input: Input
+  /** The `labels` of `submit`, on the word of `from`. Empty if the job has none. */
+  readonly labels: Labels
   /** Aborts when the job is cancelled or this run ends in a sleep, its time is over, its lease is lost or the worker closes. */
   readonly signal: AbortSignal
   /** The agent that has given this worker the job. Its identity is proved. */

@@ -145,6 +145,8 @@ export const treeStallMs = { waiting: 2 * second, running: 10 * second } as cons
 export const labelsMax = 16
 export const labelNameBytesMax = 64
 export const labelBytesMax = 256
+/** A keeper remembers so many jobs that have labels, so that it looks up none for the others. */
+export const labelledJobsMax = 100_000
 /** The digits from which a search finds an id by its start, and by its end. */
 export const idStartLengthMin = 4
 export const idEndLengthMin = 8

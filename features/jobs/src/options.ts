@@ -171,7 +171,7 @@ export const stepName = text(
 export const labelNamePattern = /^(?!__proto__$)[\p{L}\p{N}_][\p{L}\p{M}\p{N}_./-]*$/u
 const labelName = text('a name', labelNamePattern, limits.labelNameBytesMax)
 const labelValue = text('a value', namePattern, limits.labelBytesMax)
-const labels = custom<Labels>(
+export const labelsRule = custom<Labels>(
   `an object with up to ${limits.labelsMax} names of letters, digits and _ . / -, each with one line of text of up to ${limits.labelBytesMax} bytes`,
   (given) => {
     const isObject = Object.prototype.toString.call(given) === '[object Object]'
@@ -233,7 +233,7 @@ export const submitRules: OptionRules<SubmitOptions> = {
   ...childRules,
   keepMs: whole(limits.keepMsMin, limits.spanMsMax),
   idempotencyKey: key,
-  labels,
+  labels: labelsRule,
   cron: text(
     `a cron expression of up to ${limits.cronBytesMax} bytes with five or six fields, such as "30 2 * * *"`,
     cronPattern,
@@ -263,7 +263,7 @@ export const listRules: OptionRules<ListOptions> = {
   state: is.oneOf(...jobStates),
   before: idRule,
   idempotencyKey: key,
-  labels,
+  labels: labelsRule,
   search: key,
   version,
   limit: whole(1, limits.listedMax),

@@ -73,13 +73,14 @@ export class Trial {
   }
 
   #begin(start: (lease: Lease) => unknown): void {
-    const { id, input, attempt, entries, retriedAt, nowMs } = this.#job
+    const { id, input, labels, attempt, entries, retriedAt, nowMs } = this.#job
     const submitter = this.#job.submitter as AgentId
     // A handler without steps would do all its work.
     if (!entries.some(({ kind }) => kind !== 'message')) return void this.#ending.resolve()
     start({
       id,
       input,
+      labels,
       attempt,
       submitter,
       from: submitter,

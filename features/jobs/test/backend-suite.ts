@@ -57,6 +57,21 @@ export function backendSuite(
     )
   })
 
+  it('a handler gets the labels of its job in each attempt, and none of another job', async ({
+    jobs,
+    hand,
+  }) => {
+    const labels = { shop: 'north', constructor: 'Zoë' }
+    const orders = [{ labels }, {}, { idempotencyKey: 'a' }, { idempotencyKey: 'b', labels }]
+    const all = await Promise.all(
+      orders.map((one) => jobs.submit('q', 0, { ...one, backoffMs: 0 })),
+    )
+    hand.jobs.work('q', (job) =>
+      job.id === all[0]?.id && job.attempt < 2 ? assert.fail() : job.labels,
+    )
+    assert.deepEqual(await Promise.all(all.map((job) => job.result())), [labels, {}, {}, labels])
+  })
+
   it('values come back the same, and others are refused before anything is stored', async ({
     jobs,
     hand,

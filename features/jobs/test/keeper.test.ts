@@ -3,12 +3,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes } from '@myelin/base'
+import { Database } from '@myelin/storage'
 import { eventually, SeededRandom } from '@myelin/testkit'
 import type { Assignment, JobOrder, Report } from '../src/backend.ts'
 import type { Caller } from '../src/keeper/caller.ts'
+import { format } from '../src/keeper/job-schema.ts'
 import type { Keeper } from '../src/keeper/keeper.ts'
 import { workerLost } from '../src/keeper/leases.ts'
-import { batchPartsMax, lentMemoryBytesMax } from '../src/limits.ts'
+import { NameRows } from '../src/keeper/name-rows.ts'
+import { batchPartsMax, labelledJobsMax, lentMemoryBytesMax } from '../src/limits.ts'
 import { caller, keepers, linkOf, order, self, worker } from './keeper-scene.ts'
 
 const faulty: Caller = { agent: self, reach: () => assert.fail('a fault of the file') }
@@ -21,6 +24,36 @@ async function begin(keeper: Keeper, terms: Partial<JobOrder> = {}) {
   await keeper.submit(caller, order(terms))
   return { registration, hold: await given.promise }
 }
+
+test('labels outlast a restart, and are looked up only for a job that has some', async (t) => {
+  const { open } = keepers(t)
+  const [first, labels] = [open(), { shop: 'north' }]
+  await first.submit(caller, order({ labels }))
+  await first.close()
+  const [keeper, given] = [open(), [] as Assignment[]]
+  for (const terms of [{}, { labels }, {}]) await keeper.submit(caller, order(terms))
+  const reads = t.mock.method(NameRows.prototype, 'of')
+  keeper.serve({ ...linkOf((one) => given.push(one)), concurrency: 4 }, []).limit(4)
+  await eventually(() => given.length === 4)
+  assert.deepEqual(
+    given.map((one) => one.labels),
+    [labels, undefined, labels, undefined],
+  )
+  assert.equal(reads.mock.callCount(), 2)
+})
+
+test('a job keeps its labels behind more labelled jobs than a keeper remembers', {
+  tags: ['slow'],
+}, () => {
+  using database = Database.open(':memory:', { access: 'one-writer', format })
+  const labels = { shop: 'north' }
+  const kept = [1, labelledJobsMax + 1, labelledJobsMax + 2]
+  const names = new NameRows(database, (sql, row) => {
+    if (kept.includes(row[0] as number)) database.run(sql, row)
+  })
+  for (let seq = 1; seq <= labelledJobsMax + 2; seq += 1) names.put(seq, { labels })
+  for (const seq of kept) assert.deepEqual(names.labelsOf(seq), labels)
+})
 
 test('a worker that keeps connecting again does not outlast the time limit', async (t) => {
   const { clock, open } = keepers(t)

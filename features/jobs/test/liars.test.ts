@@ -81,6 +81,12 @@ test('a result under the signature of another key does not count', async (t) => 
   assert.equal(await job.result(), 'true')
 })
 
+test('a worker that does not know labels, as that of 0.4.0, runs a job that has some', async (t) => {
+  const { job, report } = await holding(t, { labels: { shop: 'north' } })
+  await report({ outcome: 'refused', error: 'it has run' })
+  await assert.rejects(job.result(), /it has run/)
+})
+
 test('a stale attempt adds no part and ends nothing', async (t) => {
   const { keeper, job, report } = await holding(t)
   await job.cancel()

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { folder } from '@myelin/fixtures/command/job-folder'
+import { folder, shell } from '@myelin/fixtures/command/job-folder'
 import { reaches } from '@myelin/fixtures/jobs/job-scene'
 import { replayJob } from '@myelin/jobs'
 import { createAgent, type RunningJob } from '@myelin/node'
@@ -54,4 +54,13 @@ test('a job is labelled, found, answered and exported', async (t) => {
   await daemon.exit
   assert.equal(await work('done'), 'true')
   assert.match((await run('job', 'show', id)).stdout, /Zoë at .* has sent: true/)
+})
+
+test('the program of a worker gets the labels of its job as JSON', async (t) => {
+  const { run, submit, start } = await folder(t)
+  const script = 'printf %s "$MYELIN_JOB_LABELS"'
+  const [labelled, plain] = [await submit(script, '--label', 'shop=north'), await submit(script)]
+  start(...shell)
+  assert.equal((await run('job', 'watch', labelled)).stdout, '{"shop":"north"}')
+  assert.equal((await run('job', 'watch', plain)).stdout, '{}')
 })

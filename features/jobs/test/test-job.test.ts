@@ -18,6 +18,11 @@ test('a handler runs on a test job with only the members that it needs', async (
   assert.equal(await handler(createTestJob({ input: 1 })), 2)
 })
 
+test('a test job has the labels that it is given, or none', () => {
+  const labels = { shop: 'north' }
+  assert.deepEqual([createTestJob({ labels }).labels, createTestJob().labels], [labels, {}])
+})
+
 test('a test job invents no answer, and stores nothing that a real one refuses', async () => {
   const job = createTestJob()
   await assert.rejects(job.receive('approval'), /called receive; pass one/)

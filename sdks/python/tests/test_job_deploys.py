@@ -94,6 +94,11 @@ class Deploys(JobCase):
         await asyncio.to_thread(self.blocking.jobs.replay, self.queue, paying("pay", paid)[1], exported)
         self.assertEqual((paid, (await job.status()).steps), (["pay"], 1))
 
+    async def test_a_handler_gets_the_labels_of_its_job(self):
+        for labels in ({"customer": "Zoë"}, None):
+            job = await self.run_job(lambda job: job.labels, labels=labels)
+            self.assertEqual(await job.result(PATIENCE), labels or {})
+
     async def test_searches_find_keys_and_labels(self):
         job = await self.jobs.submit(self.queue, idempotency_key="order-4711", labels={"shop": "north"})
         await self.jobs.submit(self.queue, idempotency_key="order-47110")

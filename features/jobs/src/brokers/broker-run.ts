@@ -187,7 +187,10 @@ export class BrokerRun {
     const { entry, task, ...kept } = this.#found.record
     try {
       if (this.from === undefined) return await this.#fail('refused', unsigned)
-      const input = await records.value(this.#found, kept.input)
+      const [input, labels] = await Promise.all([
+        records.value(this.#found, kept.input),
+        records.labels(this.#found),
+      ])
       if (!equalConstantTime(taskDigest(entry.queue, input), task))
         return await this.#fail('refused', unsigned)
       const value = kept.checkpoint && (await records.value(this.#found, kept.checkpoint))
@@ -196,6 +199,7 @@ export class BrokerRun {
       return {
         ...assignment,
         input,
+        labels,
         checkpoint: value && { value, index: entry.checkpointAt ?? 0 },
       }
     } catch (error) {

@@ -5,7 +5,7 @@ import type { AgentId } from '@myelin/identity'
 import { waitingLane } from '../attempt-rules.ts'
 import { isEnd, type JobInState, type JobOrder, type JobState } from '../backend.ts'
 import { type JobError, jobError } from '../errors.ts'
-import { hasNames } from '../job-names.ts'
+import { hasNames, type Labels } from '../job-names.ts'
 import { entryKinds, type JournalEntry } from '../journal.ts'
 import { filedLane, newEntry } from '../keeper/job-entry.ts'
 import { retryLane } from '../limits.ts'
@@ -220,6 +220,13 @@ export class RecordStore {
 
   async value(found: Found, { key, inline }: Kept): Promise<Uint8Array> {
     return inline ?? ((await this.#values(found, [key]))[0] as Uint8Array)
+  }
+
+  /** Throws `JOB_PROTOCOL` if they were changed or lost. */
+  async labels(found: Found): Promise<Labels | undefined> {
+    if (found.record.input.key !== namedInputKey) return undefined
+    const bytes = await this.value(found, { key: namesKey, inline: undefined })
+    return decodeField(namesField, bytes)?.labels
   }
 
   parts(found: Found, index: number): Promise<readonly Uint8Array[]> {

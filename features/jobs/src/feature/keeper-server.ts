@@ -236,6 +236,7 @@ export class KeeperServer {
         return !rpc.isEnded
       },
       give: (assignment) => {
+        if (assignment.labels) rpc.tell(keeperNotices.labels, assignment.labels)
         rpc.tell(keeperNotices.give, this.#shownTo(agent, assignment))
         return rpc.isFull ? room() : undefined
       },

@@ -30,6 +30,7 @@ export const jobVariables = [
   'MYELIN_JOB_FENCE',
   'MYELIN_JOB_FROM',
   'MYELIN_JOB_SUBMITTER',
+  'MYELIN_JOB_LABELS',
 ] as const
 
 export const isBrokerAddress = (at: string): boolean => /^[a-z]+:\/\//i.test(at)

@@ -6,6 +6,7 @@ import type { AgentId } from '@myelin/identity'
 import type { Consumer, JobSource, Report, Transit } from '../backend.ts'
 import { closed, hasCode, jobError, lostLease } from '../errors.ts'
 import { type HoldCalls, Holds } from '../holds.ts'
+import type { Labels } from '../job-names.ts'
 import { callMsDefault, firstVersion, pipelinedBatchesMax } from '../limits.ts'
 import { beat, type Call, keeperNotices, workerCalls } from '../rpc/calls.ts'
 import { keepAlive } from '../rpc/keep-alive.ts'
@@ -187,7 +188,13 @@ export class PeerSource implements JobSource {
     this.#rpc = rpc
     this.#received = 0
     this.#limit = 0
-    rpc.serve(keeperNotices.give, (assignment) => {
+    let labels: Labels | undefined
+    rpc.serve(keeperNotices.labels, (next) => {
+      labels = next
+    })
+    rpc.serve(keeperNotices.give, (given) => {
+      const assignment = labels ? { ...given, labels } : given
+      labels = undefined
       this.#received += 1
       // A job is kept in memory until the keeper answers its report, also after it was revoked.
       const isFlood =

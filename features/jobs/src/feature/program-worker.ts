@@ -143,7 +143,8 @@ export class ProgramWorker {
 
   async *#handle(job: RunningJob, door: Door): AsyncGenerator<unknown, unknown> {
     const { signal, id, queue, input, from, submitter, attempt, fence, checkpoint, trace } = job
-    const facts = { id, queue, input, from, submitter, attempt, fence, checkpoint, trace }
+    const labels = Object.keys(job.labels).length > 0 ? job.labels : undefined
+    const facts = { id, queue, input, labels, from, submitter, attempt, fence, checkpoint, trace }
     const terms = {
       stackSeparator,
       stepsVersion,

@@ -148,8 +148,10 @@ const stepAnswer = record(
   'JobStepAnswer',
 )
 
-export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | keyof JobSteps> {
+export interface GivenJob extends Omit<RunningJob, 'signal' | 'save' | 'labels' | keyof JobSteps> {
   readonly kind: 'job'
+  /** Left out if the job has none. */
+  readonly labels?: RunningJob['labels'] | undefined
   readonly run: number
   readonly isReplay: boolean
   readonly stepsVersion: number

@@ -131,7 +131,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
     this.#changed(entry, undefined)
   }
 
-  begin(entry: JobEntry, worker: AgentId): Assignment {
+  begin(entry: JobEntry, worker: AgentId, labels?: Assignment['labels']): Assignment {
     const isolation = isolationOf(entry)
     amend(entry, { lease: isolation && 'unconfirmed' })
     const { values } = this.rows
@@ -163,6 +163,7 @@ export class JobStates<Rows extends StateRows = JobRows> {
       isolation,
       journal: { length, retriedAt, nowMs: entry.startedMs },
       hasParent: parentOf(entry) !== undefined,
+      labels,
     }
   }
 

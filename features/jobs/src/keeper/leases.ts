@@ -246,7 +246,7 @@ export class Leases {
       this.wake(entry.queue)
       return
     }
-    const assignment = states.begin(entry, worker.link.agent)
+    const assignment = states.begin(entry, worker.link.agent, states.rows.names.labelsOf(entry.seq))
     const run = this.#add(entry)
     const bytes = assignment.input.length + (assignment.checkpoint?.value.length ?? 0)
     this.#hold(run, worker)

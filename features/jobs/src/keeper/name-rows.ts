@@ -9,9 +9,11 @@ import {
   isByParts,
   type JobNames,
   type JobSearch,
+  type Labels,
   queueHasPart,
   wordsOf,
 } from '../job-names.ts'
+import { labelledJobsMax } from '../limits.ts'
 import type { JobEntry } from './job-entry.ts'
 import type { Write } from './job-values.ts'
 
@@ -42,10 +44,14 @@ type Statement = readonly [sql: string, ...values: (string | null)[]]
 export class NameRows {
   readonly #database: Database
   readonly #write: Write
+  /** The jobs after `#knownAfterSeq` that have labels. Any earlier job may have some. */
+  readonly #labelled = new Set<number>()
+  #knownAfterSeq: number
 
   constructor(database: Database, write: Write) {
     this.#database = database
     this.#write = write
+    this.#knownAfterSeq = Number(database.rows('SELECT max(seq) FROM name')[0]?.[0] ?? 0)
   }
 
   /** A job keeps the names that it has. */
@@ -54,6 +60,13 @@ export class NameRows {
     const text = labels ? JSON.stringify(labels) : null
     const row = [seq, indexedWords(names), idempotencyKey, text, checksumOf(text)]
     this.#write('INSERT OR IGNORE INTO name VALUES (?, ?, ?, ?, ?)', row)
+    if (labels === undefined || this.#labelled.add(seq).size <= labelledJobsMax) return
+    this.#labelled.clear()
+    this.#knownAfterSeq = seq
+  }
+
+  labelsOf(seq: number): Labels | undefined {
+    return seq <= this.#knownAfterSeq || this.#labelled.has(seq) ? this.of(seq).labels : undefined
   }
 
   of(seq: number): JobNames {

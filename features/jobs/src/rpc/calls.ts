@@ -132,4 +132,6 @@ export const keeperNotices = {
   give: call(224, assignment),
   revoke: call(33, record<Hold & { fault: Fault }>({ ...hold, fault: faultField })),
   more: call(34, flag),
+  /** The labels of the next `give`, if it has any. A worker of 0.4.0 refuses this notice, and goes on. */
+  labels: call(42, forms.labels),
 } as const

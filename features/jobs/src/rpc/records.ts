@@ -287,6 +287,7 @@ const assignment = record<Assignment>({
   isolation: optional(isolation),
   journal: optional(journalView),
   hasParent: optional(flag),
+  labels: absent<Labels | undefined>(undefined),
 })
 
 const filtered = {
@@ -335,6 +336,7 @@ export const forms = {
   report,
   leaseTerms,
   assignment,
+  labels,
   filter,
   search,
   greeting,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { contract } from '@myelin/base/contracts'
-import type { ListOptions } from '@myelin/jobs'
+import { type ListOptions, type RunningJob, replayJob } from '@myelin/jobs'
 import { eventually } from '@myelin/testkit'
 import { z } from 'zod'
 import { asleep, type Cases } from './cases.ts'
@@ -14,6 +14,21 @@ const refund = contract({
 })
 
 export const nameCases: Cases = {
+  'a handler has its labels after a sleep and in a replay, and a child has none': async ({
+    jobs,
+    hand,
+  }) => {
+    const handler = async ({ labels, child }: RunningJob) => [
+      labels,
+      await child(`for ${labels.shop}`, 'leaf'),
+    ]
+    hand.jobs.work('q', handler, { keepRunsMs: 0 })
+    hand.jobs.work('leaf', ({ labels }) => labels)
+    const job = await jobs.submit('q', 0, { labels: { shop: 'north' } })
+    assert.deepEqual(await job.result(), [{ shop: 'north' }, {}])
+    await replayJob('q', handler, await job.export())
+  },
+
   'lists show keys and labels, and searches find them': async ({ jobs }) => {
     const order = (number: number, queue = 'q') =>
       jobs.submit(queue, number, {

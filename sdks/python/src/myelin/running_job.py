@@ -40,13 +40,15 @@ class RunningJob:
 
     __slots__ = (
         *("_facts", "_names", "_reports", "_result", "_steps"),
-        *("checkpoint", "id", "input", "keeper", "queue", "submitter"),
+        *("checkpoint", "id", "input", "keeper", "labels", "queue", "submitter"),
     )
 
     def __init__(self, told: dict[str, Any], facts: RunFacts, reports: Reports, steps: Steps) -> None:
         self.id: str = told["id"]
         self.queue: str = told["queue"]
         self.input: Any = told.get("input")
+        self.labels: dict[str, str] = told.get("labels", {})
+        """The ``labels`` of ``submit``, on the word of the keeper. Empty if the job has none."""
         self.keeper: str = told["from"]
         """The agent that has given this worker the job. Its identity is proved."""
         self.submitter: str = told["submitter"]

@@ -114,6 +114,7 @@ function variablesOf(job: GivenJob): Record<(typeof jobVariables)[number], strin
     MYELIN_JOB_FENCE: `${job.fence}`,
     MYELIN_JOB_FROM: job.from,
     MYELIN_JOB_SUBMITTER: job.submitter,
+    MYELIN_JOB_LABELS: JSON.stringify(job.labels ?? {}),
     ...(job.trace !== undefined && { TRACEPARENT: job.trace }),
   }
 }
