@@ -28,10 +28,13 @@ export type Change =
     }
   | { readonly kind: 'stop'; readonly turn: string | undefined }
 
+/** The run of a turn's handler, and the number of its chunks that a page has. */
+export type Cursor = readonly [fence: number, count: number]
+
 /** How far a page has followed. */
 export interface Seen {
   readonly turn: string | undefined
-  readonly cursor?: string | undefined
+  readonly cursor?: Cursor | undefined
   readonly isEnded: boolean
 }
 
@@ -56,8 +59,8 @@ export interface Snapshot {
 
 export type ChatEvent =
   | Snapshot
-  | { readonly kind: 'chunks'; readonly chunks: readonly UIMessageChunk[]; readonly cursor: string }
-  /** The answer is whole. A turn that ends in another way, or is rewound, gives a snapshot. */
+  | { readonly kind: 'chunks'; readonly chunks: readonly UIMessageChunk[]; readonly cursor: Cursor }
+  /** The answer is whole. A turn that ends in another way, or begins again, gives a snapshot. */
   | { readonly kind: 'end' }
 
 export interface ChatSummary {

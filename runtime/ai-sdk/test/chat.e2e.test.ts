@@ -11,7 +11,7 @@ import { chatType } from '../src/protocol.ts'
 import { Chat, never, openAgent, openTab, scriptedModel, shows, textsOf } from './scene.ts'
 
 const inputSchema = jsonSchema<{ euros: number }>({ type: 'object' })
-const callOf = (chat: Chat) => chat.lastMessage?.parts.find(isToolUIPart)
+const callOf = (chat: Chat<UIMessage>) => chat.lastMessage?.parts.find(isToolUIPart)
 
 test('all tabs of a user show one conversation, also one that opens in mid-answer', async (t) => {
   const site = await openAgent(t)

@@ -1,9 +1,10 @@
-// A model whose calls the test answers, and a `Chat` without a framework.
+// A model whose calls the test answers, and tabs with the `Chat` of React.
 
 import type { TestContext } from 'node:test'
+import { Chat } from '@ai-sdk/react'
 import { type CreateAgentOptions, createAgent, type NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { AbstractChat, type ChatInit, type UIMessage } from 'ai'
+import type { UIMessage } from 'ai'
 import { MockLanguageModelV4 } from 'ai/test'
 import { openChat } from '../src/page/index.ts'
 
@@ -53,36 +54,19 @@ async function* partsOf(items: Item[], signal?: AbortSignal): AsyncGenerator<Mod
 
 export const never: Promise<never> = new Promise(() => {})
 
-export class Chat extends AbstractChat<UIMessage> {
-  constructor({ messages = [], ...init }: ChatInit<UIMessage>) {
-    super({
-      ...init,
-      state: {
-        status: 'ready',
-        error: undefined,
-        messages,
-        snapshot: (value) => structuredClone(value),
-        pushMessage(message) {
-          this.messages = [...this.messages, structuredClone(message)]
-        },
-        popMessage() {
-          this.messages = this.messages.slice(0, -1)
-        },
-        replaceMessage(at, message) {
-          this.messages = this.messages.with(at, structuredClone(message))
-        },
-      },
-    })
-  }
-}
+export { Chat }
 
-export function textsOf({ messages }: Pick<Chat, 'messages'>): string[] {
+export function textsOf({ messages }: Pick<Chat<UIMessage>, 'messages'>): string[] {
   return messages.map(({ parts }) =>
     parts.map((part) => (part.type === 'text' ? part.text : '')).join(''),
   )
 }
 
-export async function shows(chat: Chat, texts: string[], status = 'ready'): Promise<void> {
+export async function shows(
+  chat: Chat<UIMessage>,
+  texts: string[],
+  status = 'ready',
+): Promise<void> {
   const wanted = JSON.stringify([texts, status])
   const shown = () => JSON.stringify([textsOf(chat), chat.status])
   await eventually(() => shown() === wanted).catch(() => {

@@ -37,7 +37,7 @@ export class Conversation {
       const last = await this.#last()
       const { turn, statuses } = last
       if (change.kind === 'stop')
-        return void (change.turn === turn?.job.id && (await turn?.job.cancel()))
+        return void (turn && change.turn === turn.job.id && (await this.#turns.stop(turn)))
       const messages = await this.#messagesFor(change, last)
       if (messages === undefined) return
       const context = { ...caller, chat: this.#chat, messages, body: change.body }
@@ -64,13 +64,30 @@ export class Conversation {
       )
       const stop = AbortSignal.any([signal, replaced])
       try {
-        const isEnded = yield* follow(last, seen, stop)
+        const isEnded = yield* this.#follow(last, seen, stop)
         if (isEnded && !stop.aborted) await once(stop, 'abort')
       } catch (error) {
         const isTurnOver = hasCode(error, 'JOB_CANCELLED', 'JOB_DEAD', 'JOB_UNKNOWN')
         if (!isTurnOver && !stop.aborted) throw error
       }
     }
+  }
+
+  /** Returns false if the page needs a new snapshot. */
+  async *#follow(
+    { turn, state: jobState }: Last,
+    given: Seen | undefined,
+    signal: AbortSignal,
+  ): AsyncGenerator<ChatEvent, boolean> {
+    const state = stateOf(jobState)
+    const seen = given?.turn === turn?.job.id ? given : undefined
+    if (seen === undefined) {
+      const messages =
+        turn && (state === 'running' ? [...turn.messages] : await messagesAfter(turn))
+      yield { kind: 'snapshot', turn: turn?.job.id, state, messages: messages ?? [] }
+    }
+    if (turn === undefined || (seen?.isEnded ?? state !== 'running')) return true
+    return yield* this.#turns.follow(turn, seen?.cursor, signal)
   }
 
   /** Undefined for a change that has been made, or that another page has made needless. */
@@ -91,7 +108,7 @@ export class Conversation {
     const added =
       change.kind === 'append' ? change.messages.filter((one) => !isKnown(one)) : change.messages
     if (added.length === 0) return undefined
-    if (stateOf(state) === 'running') await turn?.job.cancel()
+    if (turn && stateOf(state) === 'running') await this.#turns.stop(turn)
     const messages = turn === undefined ? [] : await messagesAfter(turn)
     if (change.kind === 'append') return [...messages, ...added]
     const kept = messages.findIndex(({ id }) => id === change.after) + 1
@@ -118,29 +135,6 @@ export class Conversation {
     this.#queue = result.catch(() => {})
     return result
   }
-}
-
-/** Returns false if the page needs a new snapshot. */
-async function* follow(
-  { turn, state: jobState }: Last,
-  given: Seen | undefined,
-  signal: AbortSignal,
-): AsyncGenerator<ChatEvent, boolean> {
-  const state = stateOf(jobState)
-  const seen = given?.turn === turn?.job.id ? given : undefined
-  if (seen === undefined) {
-    const messages = turn && (state === 'running' ? [...turn.messages] : await messagesAfter(turn))
-    yield { kind: 'snapshot', turn: turn?.job.id, state, messages: messages ?? [] }
-  }
-  if (turn === undefined || (seen?.isEnded ?? state !== 'running')) return true
-  for await (const event of turn.job.events({ after: seen?.cursor, signal })) {
-    if (event.kind === 'rewind') return false
-    yield { kind: 'chunks', chunks: [event.value], cursor: event.cursor }
-  }
-  // The handle that has cancelled a job reads it to its end without an error.
-  await turn.job.result({ signal })
-  yield { kind: 'end' }
-  return true
 }
 
 function stateOf(state: Last['state']): Snapshot['state'] {

@@ -25,19 +25,21 @@ export async function answerOf(
   return answer?.parts.some(({ type }) => type !== 'step-start') ? answer : undefined
 }
 
-/** The SDK copies the message for each chunk, so a run of deltas becomes one. */
-function joined(chunks: readonly UIMessageChunk[]): UIMessageChunk[] {
+/** Chunks that make the same message: a run of deltas becomes one, and a tool keeps its last result. */
+export function joined(chunks: readonly UIMessageChunk[]): UIMessageChunk[] {
   const all: UIMessageChunk[] = []
   for (const chunk of chunks) {
     const last = all.at(-1)
-    if (
-      last &&
-      'delta' in last &&
-      'delta' in chunk &&
-      last.type === chunk.type &&
-      last.id === chunk.id
-    )
+    if (last?.type !== chunk.type) all.push(chunk)
+    else if ('delta' in last && 'delta' in chunk && last.id === chunk.id)
       all[all.length - 1] = { ...last, ...chunk, delta: last.delta + chunk.delta }
+    else if (
+      'preliminary' in last &&
+      last.preliminary &&
+      'output' in chunk &&
+      last.toolCallId === chunk.toolCallId
+    )
+      all[all.length - 1] = chunk
     else all.push(chunk)
   }
   return all

@@ -1,13 +1,24 @@
 // The server side of `openChat`: a handler for the requests of pages, and a worker for their turns.
 
 import { utf8Encode } from '@myelin/base'
-import { anything, custom, either, flag, oneOf, openRecord, optional } from '@myelin/base/check'
+import {
+  anything,
+  count,
+  custom,
+  either,
+  flag,
+  listOf,
+  oneOf,
+  openRecord,
+  optional,
+} from '@myelin/base/check'
 import { checkOptions, is } from '@myelin/base/options'
 import { type HandlerInput, Refusal } from '@myelin/fabric'
 import { coreOf, type NodeAgent } from '@myelin/node'
 import type { ToolSet } from 'ai'
 import { type ChatEvent, type ChatRequest, chatType, registerChatType } from '../protocol.ts'
 import { Conversation } from './conversation.ts'
+import { LiveAnswers } from './live-answers.ts'
 import { answerTurn, type ChatContext, type SettingsSource } from './turn-handler.ts'
 import { chatQueue, type Owner, Turns } from './turns.ts'
 
@@ -22,13 +33,13 @@ const keepMsDefault = 3660 * 86_400_000
 /** That of a job's label. */
 const chatBytesMax = 256
 
-const textLike = (pattern: RegExp) =>
-  custom<string>(
-    'a text',
-    (value) =>
-      typeof value === 'string' && pattern.test(value) && utf8Encode(value).length <= chatBytesMax,
-  )
-const chatId = textLike(/^[^\p{Cc}\p{Cs}]+$/u)
+const chatId = custom<string>(
+  'one line',
+  (value) =>
+    typeof value === 'string' &&
+    /^[^\p{Cc}\p{Cs}]+$/u.test(value) &&
+    utf8Encode(value).length <= chatBytesMax,
+)
 const requestForm = either(
   openRecord({ call: oneOf('list') }),
   either(
@@ -38,7 +49,7 @@ const requestForm = either(
       chat: chatId,
       change: optional(openRecord({ kind: oneOf('append', 'replace', 'continue', 'stop') })),
       seen: optional(
-        openRecord({ turn: anything, cursor: optional(textLike(/^\d+\.\d+$/)), isEnded: flag }),
+        openRecord({ turn: anything, cursor: optional(listOf(count)), isEnded: flag }),
       ),
     }),
   ),
@@ -63,14 +74,15 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
   const disposed = new AbortController()
   // A watch never ends by itself, so a close would wait for it.
   const closing = AbortSignal.any([disposed.signal, coreOf(agent).fabric.drain.signal])
-  const service = new ChatService(new Turns(agent, keepMs), closing)
+  const answers = new LiveAnswers()
+  const service = new ChatService(new Turns(agent, answers, keepMs), closing)
   registerChatType(agent.types)
   const handler = agent.handle(chatType, (message) =>
     service.answer(message, agent.userOf(message.from)),
   )
   const worker = agent.jobs.work<ChatContext>(
     chatQueue,
-    (job) => answerTurn(job, settings as unknown as SettingsSource<ToolSet>),
+    (job) => answerTurn(job, settings as unknown as SettingsSource<ToolSet>, answers),
     { at: agent.id, concurrency },
   )
   return {

@@ -1,4 +1,5 @@
-// The job that gives one answer. Its parts are the chunks of the AI SDK's stream, and its result is the whole message.
+// The job that gives one answer. Its result is the whole message. Its parts are chunks of the AI SDK's stream, of which
+// a message is made if it ends in another way.
 
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
@@ -15,7 +16,8 @@ import {
   type UIMessageChunk,
 } from 'ai'
 import { durable } from '../steps/durable.ts'
-import { answerOf } from './messages.ts'
+import type { LiveAnswer, LiveAnswers } from './live-answers.ts'
+import { answerOf, joined } from './messages.ts'
 
 /** Whose turn it is. This is the input of the turn's job. */
 export interface ChatContext {
@@ -39,40 +41,79 @@ export type SettingsSource<Tools extends ToolSet> =
 export async function* answerTurn(
   job: RunningJob<ChatContext>,
   source: SettingsSource<ToolSet>,
+  answers: LiveAnswers,
 ): AsyncGenerator<UIMessageChunk, UIMessage | undefined> {
+  let due = Promise.withResolvers<void>()
+  let flushed = Promise.withResolvers<number>()
+  let isOver = false
+  const flush = (): Promise<number> => {
+    due.resolve()
+    return flushed.promise
+  }
+  const answer: LiveAnswer = { fence: job.fence, chunks: [], flush }
+  using running = answers.begin(job.id, answer)
+  job.signal.addEventListener('abort', () => running[Symbol.dispose]())
+  const generating = generate(job, source, (chunk) => {
+    answers.add(job.id, answer, chunk)
+    if (hasEffect(chunk)) due.resolve()
+  })
+  const end = (): void => {
+    isOver = true
+    due.resolve()
+  }
+  generating.then(end, end)
+  for (let [read, count, isLast] = [0, 0, false]; !isLast; ) {
+    await due.promise
+    const waiting = flushed
+    const parts = joined(answer.chunks.slice(read))
+    ;[due, flushed] = [Promise.withResolvers(), Promise.withResolvers()]
+    ;[read, count, isLast] = [answer.chunks.length, count + parts.length, isOver]
+    yield* parts
+    waiting.resolve(count)
+  }
+  await generating
+  return await answerOf(job.input.messages, answer.chunks)
+}
+
+/** The conversation has to show a tool that has run, however its turn ends. */
+function hasEffect(chunk: UIMessageChunk): boolean {
+  return chunk.type.startsWith('tool-output') && !('preliminary' in chunk && chunk.preliminary)
+}
+
+async function generate(
+  job: RunningJob<ChatContext>,
+  source: SettingsSource<ToolSet>,
+  add: (chunk: UIMessageChunk) => void,
+): Promise<void> {
   const { messages } = job.input
   const settings = durable(job, typeof source === 'function' ? await source(job.input) : source)
   const { tools = {}, abortSignal } = settings
   const last = messages.at(-1)
   const messageId = last?.role === 'assistant' ? last.id : job.id
-  const chunks: UIMessageChunk[] = []
   let failure: unknown
+  const onError = (event: { error: unknown }): PromiseLike<void> | void => {
+    failure = event.error
+    return settings.onError?.(event)
+  }
   try {
     const options = { tools, ignoreIncompleteToolCalls: true }
     const prompt = await convertToModelMessages(messages.map(withoutUnrunCalls), options)
-    const onError = (event: { error: unknown }): PromiseLike<void> | void => {
-      failure = event.error
-      return settings.onError?.(event)
-    }
     const { stream } = await new ToolLoopAgent({ ...settings, onError }).stream({
       prompt,
       abortSignal,
     })
-    for await (const given of toUIMessageStream({ stream, tools, sendSources: true })) {
-      if (given.type === 'error') throw failure ?? new Error(given.errorText)
-      if (given.type === 'abort') throw new Refusal(`the answer was aborted: ${given.reason}`)
-      const chunk = given.type === 'start' ? { ...given, messageId } : given
-      chunks.push(chunk)
-      yield chunk
+    for await (const chunk of toUIMessageStream({ stream, tools, sendSources: true })) {
+      if (chunk.type === 'error') throw failure ?? new Error(chunk.errorText)
+      if (chunk.type === 'abort') throw new Refusal(`the answer was aborted: ${chunk.reason}`)
+      add(chunk.type === 'start' ? { ...chunk, messageId } : chunk)
     }
   } catch (cause) {
     abortSignal.throwIfAborted()
     // A worker reports an error, but no refusal. A step that has failed for good, or is its cause, ends the job.
     const error = new Error(`no answer in the conversation "${job.input.chat}"`, { cause })
-    if (!AISDKError.isInstance(cause)) throw error
-    return await job.step('failure', () => Promise.reject(error), { attempts: 1 })
+    if (!AISDKError.isInstance(cause) && !(cause instanceof Refusal)) throw error
+    await job.step('failure', () => Promise.reject(error), { attempts: 1 })
   }
-  return await answerOf(messages, chunks)
 }
 
 /** A call that was approved and then stopped has no result, and must not run in a later turn. */

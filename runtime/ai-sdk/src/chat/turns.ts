@@ -1,11 +1,13 @@
 // Conversations as jobs. The job of a turn has all earlier messages as its input, so the last turn is the whole
 // conversation, and the others are deleted. Its labels say whose it is.
 
+import { once } from 'node:events'
 import type { AgentId } from '@myelin/identity'
 import { Job, JobError, type JobStatus } from '@myelin/jobs'
 import type { NodeAgent } from '@myelin/node'
 import type { UIMessage, UIMessageChunk } from 'ai'
-import type { ChatSummary } from '../protocol.ts'
+import type { ChatEvent, ChatSummary, Cursor } from '../protocol.ts'
+import type { LiveAnswers } from './live-answers.ts'
 import { answerOf, withAnswer } from './messages.ts'
 import type { ChatContext } from './turn-handler.ts'
 
@@ -25,12 +27,16 @@ export interface Turn {
 
 const pageLength = 1000
 const titleLength = 60
+/** How long a stop waits until the answer so far is stored, in ms. */
+const flushMsMax = 500
 
 export class Turns {
   readonly #agent: NodeAgent
+  readonly #answers: LiveAnswers
   readonly #keepMs: number
 
-  constructor(agent: NodeAgent, keepMs: number) {
+  constructor(agent: NodeAgent, answers: LiveAnswers, keepMs: number) {
+    this.#answers = answers
     this.#agent = agent
     this.#keepMs = keepMs
   }
@@ -72,6 +78,57 @@ export class Turns {
       labels: { ...owner, chat, turn: String(number), ...(title && { title }) },
     })
     return { job, number, messages }
+  }
+
+  /** Yields the chunks behind the cursor until the turn has ended. Returns false if they do not make its whole answer. */
+  async *follow(
+    { job }: Turn,
+    cursor: Cursor | undefined,
+    given: AbortSignal,
+  ): AsyncGenerator<ChatEvent, boolean> {
+    let [fence, count] = cursor ?? [undefined, 0]
+    let answer = this.#answers.of(job.id)
+    let hasEnded = false
+    let wake = (): void => {}
+    const left = new AbortController()
+    using stack = new DisposableStack()
+    stack.defer(() => left.abort())
+    stack.use(
+      this.#answers.watch(job.id, (running) => {
+        answer = running
+        wake()
+      }),
+    )
+    const ending = job.result({ signal: AbortSignal.any([given, left.signal]) })
+    const end = (): void => {
+      hasEnded = true
+      wake()
+    }
+    ending.then(end, end)
+    for (;;) {
+      if (answer !== undefined && answer.fence !== (fence ?? answer.fence)) return false
+      if (answer !== undefined && count < answer.chunks.length) {
+        const chunks = answer.chunks.slice(count)
+        ;[fence, count] = [answer.fence, answer.chunks.length]
+        yield { kind: 'chunks', chunks, cursor: [fence, count] }
+      } else if (hasEnded) break
+      else await new Promise<void>((resolve) => (wake = resolve))
+    }
+    await ending
+    if (answer !== undefined) yield { kind: 'end' }
+    return answer !== undefined
+  }
+
+  /** Cancels a turn, and keeps what pages have got of its answer. */
+  async stop({ job }: Turn): Promise<void> {
+    const signal = AbortSignal.timeout(flushMsMax)
+    const store = async (): Promise<void> => {
+      const count = (await this.#answers.of(job.id)?.flush()) ?? 0
+      if (count > 0)
+        for await (const { index } of job.events({ signal })) if (index + 1 >= count) break
+    }
+    await Promise.race([store().catch(() => {}), once(signal, 'abort')])
+    await job.cancel()
   }
 
   async delete(statuses: readonly JobStatus[]): Promise<void> {
