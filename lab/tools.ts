@@ -276,6 +276,11 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/split-model.ts',
       summary: 'split distilgpt2 over three agents, and compare it with the whole model',
     },
+    chat: {
+      file: 'lab/trials/chat/main.ts',
+      summary: 'run the example of a chat in Chromium, through reloads, a sleep and kills',
+      needsOwnNetwork: true,
+    },
     'split-chat': {
       file: 'lab/trials/split-chat.ts',
       summary: 'start SmolLM2 in three stages with the command, and call it with the AI SDK',

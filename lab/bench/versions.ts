@@ -16,6 +16,7 @@ const software: readonly (readonly [rival: RegExp, name: string, probe: Probe])[
   [/jetstream/i, '@nats-io/jetstream', ofPackage],
   [/nats bench/i, 'nats', ofProgram],
   [/nats-py/i, 'nats-py', ofPython],
+  [/^AI SDK/, 'ai', ofPackage],
   [/bullmq/i, 'bullmq', ofPackage],
   [/bullmq/i, 'redis-server', ofProgram],
   [/dbos/i, '@dbos-inc/dbos-sdk', ofPackage],

@@ -129,6 +129,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     minutes: 4,
     weight: 2,
   },
+  chat: {
+    summary: 'the example of a chat in Chromium, through reloads, a sleep and kills of its server',
+    ...tool('chat'),
+    needsPackage: true,
+    minutes: 2,
+    when: 'alone',
+  },
   containers: {
     summary: 'the container image is built, and the example of Compose runs from it',
     ...tool('containers'),

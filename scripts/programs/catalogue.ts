@@ -7,6 +7,7 @@ import { goPeerPath, goPeerSource } from '@myelin/fixtures/transports/go-peer'
 import { toolsFolder } from '@myelin/testkit'
 import { libraries } from '../../lab/faults/deploys/libraries.ts'
 import { tlcArtifact, tlcPath } from '../../lab/specs/tla.ts'
+import { chatLibraries } from '../../lab/trials/chat/libraries.ts'
 import { type CondaPackage, fromPypi, type PypiPackage, versions } from './versions.ts'
 
 const root = join(import.meta.dirname, '..', '..')
@@ -161,7 +162,7 @@ export const vdafVectors: Server = {
 }
 
 const mcpForNode = Object.entries(versions.npm)
-  .filter(([name]) => /^(?:ai$|@ai-sdk|@modelcontextprotocol)/.test(name))
+  .filter(([name]) => /^(?:ai$|@ai-sdk\/(?!react)|@modelcontextprotocol)/.test(name))
   .map((pinned) => pinned.join('@'))
 const mcpForPython = [
   // Without this, pip 23 finds no solution.
@@ -169,6 +170,8 @@ const mcpForPython = [
   ...(['mcp', 'openai-agents', 'langgraph'] as const).map((name) => fromPypi(name)),
   ...(['pydantic-ai-slim', 'langchain'] as const).map((name) => fromPypi(name, 'mcp')),
 ]
+
+const chatForNode = chatLibraries.names.map((name) => `${name}@${versions.npm[name]}`)
 
 const tracesForNode = (
   ['@opentelemetry/sdk-node', '@opentelemetry/instrumentation-http'] as const
@@ -217,6 +220,20 @@ export const toBuild: readonly (Server & {
       '--target',
       mcpPrograms.python,
       ...mcpForPython,
+    ],
+  },
+  {
+    package: 'chat-for-node',
+    version: chatForNode.join(' '),
+    program: join(chatLibraries.modules, 'vite'),
+    for: 'the example of a chat',
+    command: [
+      'npm',
+      'install',
+      '--ignore-scripts',
+      '--prefix',
+      chatLibraries.folder,
+      ...chatForNode,
     ],
   },
   {

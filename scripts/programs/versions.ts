@@ -71,8 +71,9 @@ export const versions = {
     'go.opentelemetry.io/collector/otelcol': '0.165.0',
   },
   npm: {
-    '@ai-sdk/mcp': '2.0.108',
-    '@ai-sdk/openai-compatible': '3.0.103',
+    '@ai-sdk/mcp': '2.0.126',
+    '@ai-sdk/openai-compatible': '3.0.112',
+    '@ai-sdk/react': '4.0.226',
     '@foundry-rs': '1.7.1',
     '@modelcontextprotocol/client': '2.6.0',
     '@modelcontextprotocol/node': '2.1.2',
@@ -85,7 +86,7 @@ export const versions = {
     '@opentelemetry/sdk-node': '0.303.0',
     '@opentelemetry/sdk-trace-base': '2.2.0',
     '@types/node': '22.19.1',
-    ai: '7.1.5',
+    ai: '7.1.30',
     'axe-core': '4.14.1',
     esbuild: '0.28.2',
     next: '16.5.3',
@@ -94,6 +95,8 @@ export const versions = {
     react: '19.3.1',
     'react-dom': '19.3.1',
     solc: '0.8.39',
+    vite: '8.4.6',
+    zod: '4.7.4',
   },
 } as const
 
