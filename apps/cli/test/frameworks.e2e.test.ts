@@ -21,7 +21,7 @@ const samples = globSync('docs/frameworks/*.md', { cwd: root })
   .map(readPage)
   .flatMap(samplesOf)
   .filter(({ needs }) => needs.includes(frameworkNeed))
-const installation = await Installation.open({ hasOptional: false })
+const installation = await Installation.open({ hasOptional: false, beside: ['ai'] })
 after(() => installation[Symbol.asyncDispose]())
 const says =
   (text: string) =>

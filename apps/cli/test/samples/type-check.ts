@@ -28,6 +28,8 @@ const compilerOptions = {
     ...Object.fromEntries([...entries].map(([name, types]) => [name, [join(root, types)]])),
     // The samples of contracts use Zod, which a program installs itself.
     zod: [join(root, 'node_modules/zod/index.d.ts')],
+    // The guide to chats has a page in React.
+    '@ai-sdk/react': [join(root, 'node_modules/@ai-sdk/react/dist/index.d.ts')],
     // The guide to traces imports the program's own SDK.
     '@opentelemetry/*': [join(root, 'node_modules/@opentelemetry/*/build/src/index.d.ts')],
   },
