@@ -8,15 +8,12 @@ import { blockOf } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import { isStored, restoreHold } from '@myelin/storage'
 import type { AttemptParts } from '../attempt.ts'
-import type { JobOrder, JobStatus, QueueBackend, QueueStatus, RateLimit } from '../backend.ts'
+import type { JobStatus, QueueStatus, RateLimit } from '../backend.ts'
 import { jobError } from '../errors.ts'
 import { Job } from '../job.ts'
-import { termsOf } from '../job-order.ts'
 import type { JobParts } from '../job-parts.ts'
-import { keyedJobId, newJobId } from '../job-rules.ts'
 import { Keeper } from '../keeper/keeper.ts'
 import { LocalBackend } from '../keeper/local-backend.ts'
-import { listJobs } from '../keeper/queue-operations.ts'
 import {
   callRules,
   checkId,
@@ -26,20 +23,16 @@ import {
   type DeleteOptions,
   deleteRules,
   type ListOptions,
-  listRules,
   type PlaceOptions,
   type SubmitOptions,
-  submitRules,
   type WaitOptions,
   type WorkOptions,
 } from '../options.ts'
 import type { Overview } from '../overview.ts'
-import { declaredBy, type Queue, queueParts } from '../queue-contracts.ts'
-import { taskDigest } from '../result-proof.ts'
+import type { Queue } from '../queue-contracts.ts'
 import { Retrier } from '../retrier.ts'
 import type { Greeting, LeaseTerms } from '../rpc/records.ts'
 import type { ByteStream, RpcStream } from '../rpc/rpc-stream.ts'
-import { inSendSpan } from '../spans.ts'
 import { credentialsOf } from './answer-rights.ts'
 import { Backends } from './backends.ts'
 import type { DeclinedWorkers } from './declined-workers.ts'
@@ -51,6 +44,7 @@ import { deployHealth, jobsHealth } from './jobs-health.ts'
 import { KeeperServer } from './keeper-server.ts'
 import { callType, jobsFile } from './names.ts'
 import { allows } from './rights.ts'
+import { Submitter } from './submitter.ts'
 import { type StartedWorker, type WorkerHooks, Workers } from './workers.ts'
 
 export async function openJobs(host: JobsHost, declined: DeclinedWorkers): Promise<Jobs> {
@@ -68,6 +62,7 @@ export class Jobs {
   readonly #host: JobsHost
   readonly #tracing: { readonly tracer: Tracer } & AsyncDisposable
   readonly #retrier: Retrier
+  readonly #submitter: Submitter
   readonly #server: KeeperServer
   readonly #search: WorkerSearch
 
@@ -111,6 +106,16 @@ export class Jobs {
       declined: (one) => declined.add(one),
     })
     this.workers = new Workers({ host, tracer: tracing.tracer, retrier: this.#retrier })
+    this.#submitter = new Submitter({
+      self: fabric.id,
+      clock: host.clock,
+      retrier: this.#retrier,
+      signer: { random: host.random, sign: this.workers.sign },
+      tracer: tracing.tracer,
+      keepMs: () => host.settings.jobs.keepMs,
+      backendOf: (options) => this.backends.of(options.at, options),
+      waiting: (queue) => this.workers.waits.begin(queue),
+    })
     host.handle(callType, ({ from }) => this.workers.meet(from))
     // An agent that lives for one command leaves the file to others until it needs it.
     if (settings.jobs.servesPeers) this.own.openIfUsed()
@@ -145,31 +150,8 @@ export class Jobs {
     input: CallerInput<Of>,
     options?: SubmitOptions,
   ): Promise<Job<CallerOutput<Of>, Part>>
-  async submit(given: Queue, input?: unknown, options: SubmitOptions = {}): Promise<Job> {
-    const { queue, contract } = queueParts(given)
-    let order = this.#orderOf(queue, input, options)
-    // The id for a key depends on the jobs and the rights at the backend.
-    const known = order.idempotencyKey === undefined ? order.id : undefined
-    if (contract !== undefined)
-      order = { ...order, input: await declaredBy(contract, ['input', order.input]) }
-    const backend = await this.backends.of(options.at, options)
-    const doubt = known
-      ? `; the job ${known} may have been stored, so repeat it only with an idempotencyKey`
-      : '; the job may have been stored, so repeat it with the same idempotencyKey'
-    const id = await inSendSpan(
-      this.#tracing.tracer,
-      { queue, id: known, parent: options.trace },
-      (trace) =>
-        this.#retrier.call(backend, () => backend.submit({ ...order, trace }), {
-          ...options,
-          doubt,
-        }),
-    )
-    return new Job({
-      ...this.#partsAt(backend, { id, queue }),
-      task: taskDigest(queue, order.input),
-      contract,
-    })
+  submit(given: Queue, input?: unknown, options?: SubmitOptions): Promise<Job> {
+    return this.#submitter.submit(given, input, options)
   }
 
   /**
@@ -181,22 +163,18 @@ export class Jobs {
    * @example
    * const result = await (await agent.jobs.get(id)).result()
    */
-  async get<Result = unknown, Part = unknown>(
+  get<Result = unknown, Part = unknown>(
     id: string,
     options: PlaceOptions & WaitOptions = {},
   ): Promise<Job<Result, Part>> {
-    checkId(id)
-    checkOptions('jobs.get', options, callRules)
-    const backend = await this.backends.of(options.at, options)
-    const { queue } = await this.#retrier.call(backend, () => backend.status(id), options)
-    return new Job(this.#partsAt(backend, { id, queue }))
+    return this.#submitter.get(id, options) as Promise<Job<Result, Part>>
   }
 
   /** The handle of a job in one of the `overviews`. Throws `JOB_UNKNOWN`. */
   async shown(id: string): Promise<Job> {
     checkId(id)
     const finding = [this.own, ...this.backends.brokers.open].map(
-      async (backend) => new Job(this.#partsAt(backend, await backend.status(id))),
+      async (backend) => new Job(this.#submitter.partsAt(backend, await backend.status(id))),
     )
     return await Promise.any(finding).catch(({ errors }) => Promise.reject(errors.at(-1)))
   }
@@ -210,7 +188,7 @@ export class Jobs {
     checkId(id)
     checkOptions('jobs.get', options, callRules)
     const backend = await this.backends.of(options.at, options)
-    return this.#partsAt(backend, { id, queue: '' })
+    return this.#submitter.partsAt(backend, { id, queue: '' })
   }
 
   /**
@@ -223,10 +201,8 @@ export class Jobs {
    * @example
    * const dead = await agent.jobs.list({ queue: 'summarise', state: 'dead' })
    */
-  async list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
-    checkOptions('jobs.list', options, listRules)
-    const backend = await this.backends.of(options.at, options)
-    return await this.#retrier.call(backend, () => listJobs(backend, options), options)
+  list(options: ListOptions = {}): Promise<readonly JobStatus[]> {
+    return this.#submitter.list(options)
   }
 
   /**
@@ -388,12 +364,6 @@ export class Jobs {
     await this.#tracing[Symbol.asyncDispose]()
   }
 
-  #partsAt(backend: QueueBackend, { id, queue }: Pick<JobParts, 'id' | 'queue'>): JobParts {
-    const signer = { random: this.#host.random, sign: this.workers.sign }
-    const waiting = () => this.workers.waits.begin(queue)
-    return { id, queue, task: undefined, backend, retrier: this.#retrier, waiting, signer }
-  }
-
   async #setPaused(
     step: 'pause' | 'resume',
     queue: string,
@@ -407,17 +377,5 @@ export class Jobs {
       () => backend.operations.setPaused({ queue, isPaused: step === 'pause' }),
       options,
     )
-  }
-
-  #orderOf(queue: string, input: unknown, options: SubmitOptions): JobOrder {
-    checkQueue(queue)
-    checkOptions('jobs.submit', options, submitRules)
-    const { fabric, clock, random, settings } = this.#host
-    const { idempotencyKey: key } = options
-    return {
-      ...termsOf(queue, input, options),
-      id: key === undefined ? newJobId(clock.wallMs(), random) : keyedJobId(fabric.id, queue, key),
-      keepMs: options.keepMs ?? settings.jobs.keepMs,
-    }
   }
 }

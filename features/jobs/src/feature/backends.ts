@@ -11,6 +11,7 @@ import { BrokerBackends } from './broker-backends.ts'
 import type { JobsHost } from './host.ts'
 import { isBrokerAddress } from './names.ts'
 import { PeerBackend } from './peer-backend.ts'
+import { PeerSource } from './peer-source.ts'
 
 const backendsCachedMax = 1024
 
@@ -41,8 +42,14 @@ export class Backends {
     const keeper = await this.#resolve(at, wait)
     if (this.#isClosed) throw closed('agent')
     if (keeper === this.#host.fabric.id) return this.#own
-    const owner = { open: this.#open, isClosed: () => this.#isClosed }
-    return this.#others.take(keeper, () => new PeerBackend(this.#host, keeper, owner))
+    const host = this.#host
+    const open = (): PeerBackend =>
+      new PeerBackend(host, keeper, {
+        open: this.#open,
+        isClosed: () => this.#isClosed,
+        serve: (consumer) => new PeerSource({ host, keeper, consumer, search: undefined }),
+      })
+    return this.#others.take(keeper, open)
   }
 
   async close(): Promise<void> {

@@ -6,12 +6,12 @@ import type { AgentId } from '@myelin/identity'
 import { hasCode, jobError } from '../errors.ts'
 import { missingRight, type Right } from '../keeper/caller.ts'
 import { RpcStream } from '../rpc/rpc-stream.ts'
-import type { JobsHost } from './host.ts'
+import type { PeerHost } from './peer-host.ts'
 
 const forbidding = /^FABRIC_(?:FORBIDDEN|INCAPABLE|CERTIFICATE_EXPIRED)$/
 
 /** The stream is not started. Rejects with `JOB_UNREACHABLE` or `JOB_FORBIDDEN`. */
-export async function openRpc(host: JobsHost, keeper: AgentId, type: string): Promise<RpcStream> {
+export async function openRpc(host: PeerHost, keeper: AgentId, type: string): Promise<RpcStream> {
   const { fabric, clock } = host
   try {
     // Unlike a stream, this also tries a peer whose circuit is open.

@@ -1,6 +1,7 @@
 // The queues of another agent. One stream carries all calls, and ends when it is idle.
 
 import { hasReason, MyelinError, type Timer } from '@myelin/base'
+import type { Verdict } from '@myelin/guard'
 import type { AgentId } from '@myelin/identity'
 import type {
   Consumer,
@@ -22,10 +23,9 @@ import { rpcIdleMs } from '../limits.ts'
 import { type Call, submitterCalls as calls } from '../rpc/calls.ts'
 import { ReadAhead } from '../rpc/page-chains.ts'
 import type { RpcStream } from '../rpc/rpc-stream.ts'
-import type { JobsHost } from './host.ts'
 import { resourceOf, submitType } from './names.ts'
 import { explained, openRpc } from './open-rpc.ts'
-import { PeerSource } from './peer-source.ts'
+import type { PeerHost } from './peer-host.ts'
 import { meterOf, outageMsOf } from './peer-transit.ts'
 
 /** A keeper that has just started may not know the members of its mesh for so long, in ms. */
@@ -35,11 +35,13 @@ interface BackendOwner {
   /** A backend is in this set while it has a stream, so that the owner can close it. */
   readonly open: Set<QueueBackend>
   isClosed(): boolean
+  /** Takes jobs for a worker. The owner does it, so that a page loads no code of workers. */
+  serve(consumer: Consumer): JobSource
 }
 
 export class PeerBackend implements ManagedBackend {
   readonly operations = operationsBy(({ call }, params) => this.#call(call, params))
-  readonly #host: JobsHost
+  readonly #host: PeerHost
   readonly #keeper: AgentId
   readonly #owner: BackendOwner
   #rpc: RpcStream | undefined
@@ -49,7 +51,7 @@ export class PeerBackend implements ManagedBackend {
   #isUsed = false
   #lastChain = 0
 
-  constructor(host: JobsHost, keeper: AgentId, owner: BackendOwner) {
+  constructor(host: PeerHost, keeper: AgentId, owner: BackendOwner) {
     this.#owner = owner
     this.#host = host
     this.#keeper = keeper
@@ -141,7 +143,7 @@ export class PeerBackend implements ManagedBackend {
   }
 
   serve(consumer: Consumer): JobSource {
-    return new PeerSource({ host: this.#host, keeper: this.#keeper, consumer, search: undefined })
+    return this.#owner.serve(consumer)
   }
 
   async close(): Promise<void> {
@@ -177,11 +179,8 @@ export class PeerBackend implements ManagedBackend {
 
   /** The stream was allowed by its type alone. Without a gate, its session has ended. */
   #requireKeeps(queue: string): void {
-    const about = resourceOf(queue)
-    const verdict = this.#host.judge.gateOf(this.#keeper)?.hears(submitType, about)
-    if (verdict === undefined || verdict === 'allowed') return
-    const message = `no role of ${this.#keeper} here receives "${submitType}" about "${about}"`
-    throw jobError('JOB_FORBIDDEN', message)
+    const gate = this.#host.judge?.gateOf(this.#keeper)
+    requireKeeps(this.#keeper, queue, gate?.hears(submitType, resourceOf(queue)))
   }
 
   async #open(): Promise<RpcStream> {
@@ -213,6 +212,13 @@ export class PeerBackend implements ManagedBackend {
     timer = this.#host.clock.setTimer(rpcIdleMs, look)
     void rpc.ended.then(() => timer?.cancel())
   }
+}
+
+/** Throws `JOB_FORBIDDEN` if the rules of this agent do not let the keeper have the jobs of the queue. */
+export function requireKeeps(keeper: AgentId, queue: string, verdict: Verdict | undefined): void {
+  if (verdict === undefined || verdict === 'allowed') return
+  const message = `no role of ${keeper} here receives "${submitType}" about "${resourceOf(queue)}"`
+  throw jobError('JOB_FORBIDDEN', message)
 }
 
 async function succeeds(call: Promise<unknown>, ...refusals: JobErrorCode[]): Promise<boolean> {
