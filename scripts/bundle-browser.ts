@@ -14,11 +14,12 @@ const entries = {
   embedded: 'runtime/api/src/embedded.ts',
   'browser-ai-sdk': 'runtime/api/src/browser-ai-sdk.ts',
   'browser-groups': 'runtime/api/src/browser-groups.ts',
+  'browser-jobs': 'runtime/api/src/browser-jobs.ts',
   'browser-vaults': 'runtime/api/src/browser-vaults.ts',
 }
 
-/** Apps and vaults both encode with it. Outside the main module, it would be one more file for each of them to load. */
-const messagePack = /node_modules.@msgpack./
+/** Apps, jobs and vaults all encode with it. Outside the main module, it would be one more file for each of them to load. */
+const messagePack = /node_modules.@msgpack.|exact-msgpack/
 
 /** Older browsers lack the two symbols, by which `using` finds what it has to call. */
 const banner = `Symbol.dispose ??= Symbol('Symbol.dispose')

@@ -59,6 +59,7 @@ const marks: Readonly<Record<string, EntryMark>> = {
   'myelin/browser/groups': experimental(
     '[groups in pages and apps](../guides/web-pages.md#groups-and-vaults)',
   ),
+  'myelin/browser/jobs': experimental('[jobs in pages and apps](../guides/web-pages.md#jobs)'),
   'myelin/browser/vaults': experimental(
     '[vaults in pages and apps](../guides/web-pages.md#groups-and-vaults)',
   ),

@@ -18,11 +18,12 @@ import { websocketClient } from '@myelin/transport/browser'
 import { builtInMessageTypes } from '@myelin/wire'
 import { PeerAuthorizer } from './admission.ts'
 import { BrowserAgent } from './browser-agent.ts'
-import { type Home, openHome } from './home/home.ts'
+import { openHome } from './home/home.ts'
 import { KeptPeers } from './kept-peers.ts'
-import { ownMembers } from './own-members.ts'
+import { ownMembers, ownServices } from './own-members.ts'
 import { OwnRecord } from './own-record.ts'
-import { type PageClock, pageClock } from './page-clock.ts'
+import { pageClock } from './page-clock.ts'
+import type { AnyFeature, End, MembersOf, PageParts } from './page-feature.ts'
 import { watchWakes } from './wake-watch.ts'
 
 /** An agent to trust from the start. */
@@ -34,7 +35,7 @@ export interface TrustedPeer {
 
 /** Options of `createAgent`. */
 export interface CreateAgentOptions<
-  Features extends readonly PageFeature[] = readonly PageFeature[],
+  Features extends readonly AnyFeature[] = readonly AnyFeature[],
 > {
   /** The name that peers see; `page` by default. */
   readonly name?: string
@@ -48,32 +49,9 @@ export interface CreateAgentOptions<
   /** Roles and what they allow, instead of the default ones. */
   readonly policy?: Policy
   readonly logger?: Logger
-  /** Groups and vaults (docs/guides/web-pages.md#groups-and-vaults). Each opens before the first session does. */
+  /** Jobs, groups and vaults (docs/guides/web-pages.md). Each opens before the first session does. */
   readonly features?: Features
 }
-
-/** Returns the members that it adds to the agent. */
-export type PageFeature<Members extends object = object> = (parts: PageParts) => Promise<Members>
-
-type MembersOf<Features> = Features extends readonly [PageFeature<infer Members>, ...infer Rest]
-  ? Members & MembersOf<Rest>
-  : unknown
-
-/** What a feature gets. This can change with any version. */
-export interface PageParts {
-  readonly fabric: Fabric
-  readonly home: Home
-  readonly clock: PageClock
-  readonly record: OwnRecord
-  readonly guard: Guard
-  readonly judge: PeerAuthorizer
-  readonly kept: KeptPeers
-  readonly logger: Logger
-  /** What is added here is called before the fabric closes. */
-  readonly ends: End[]
-}
-
-type End = (closing: CloseOptions) => unknown
 
 /** What differs between a page and an app. */
 export interface Platform {
@@ -97,7 +75,7 @@ const createAgentRules: OptionRules<CreateAgentOptions> = {
  * Creates an agent in this page. It connects to the agents that it has joined earlier. Throws
  * `BROWSER_HOME` if the home is open in another tab.
  */
-export async function createAgent<const Features extends readonly PageFeature[] = []>(
+export async function createAgent<const Features extends readonly AnyFeature[] = []>(
   options: CreateAgentOptions<Features> = {},
 ): Promise<BrowserAgent & MembersOf<Features>> {
   checkOptions('createAgent', options, createAgentRules)
@@ -109,7 +87,7 @@ export async function createAgent<const Features extends readonly PageFeature[] 
   })
 }
 
-export async function assembleAgent<Features extends readonly PageFeature[]>(
+export async function assembleAgent<Features extends readonly AnyFeature[]>(
   options: CreateAgentOptions<Features>,
   platform: Platform,
 ): Promise<BrowserAgent & MembersOf<Features>> {
@@ -129,8 +107,11 @@ export async function assembleAgent<Features extends readonly PageFeature[]>(
     const parts = await openParts(options, platform, ends)
     const wakes = platform.watchWakes?.(parts.fabric, parts.clock)
     ends.push(() => wakes?.[Symbol.dispose]())
-    const agent = new BrowserAgent(ownMembers({ ...platform, ...parts, ...parts.home, close }))
-    for (const feature of options.features ?? []) Object.assign(agent, await feature(parts))
+    const members = ownMembers({ ...platform, ...parts, ...parts.home, close })
+    const agent = new BrowserAgent(members)
+    const tab = { ...parts, members, services: ownServices(parts), ownFabric: () => parts.fabric }
+    for (const feature of options.features ?? [])
+      Object.assign(agent, 'inEachTab' in feature ? feature.inEachTab(tab) : await feature(parts))
     await parts.kept.rejoin()
     return agent as BrowserAgent & MembersOf<Features>
   } catch (error) {

@@ -1,6 +1,7 @@
 // The errors of an agent in a page. The other packages throw their own.
 
 import { MyelinError } from '@myelin/base'
+import { MessageTypes } from '@myelin/wire'
 
 /** The codes of `BrowserError`. */
 export type BrowserErrorCode =
@@ -22,3 +23,11 @@ export type EmbeddedErrorCode =
 
 /** An agent in a page could not be created, or could not join. Its `code` says why. */
 export class BrowserError extends MyelinError<BrowserErrorCode> {}
+
+/** Under a second URL, a page loads the main module again, with classes and ciphers of its own. */
+export function requireOneCopy(types: MessageTypes): void {
+  if (types instanceof MessageTypes) return
+  const message =
+    'the agent and its features come from two copies of Myelin; import createAgent from the browser.mjs in the folder of the features'
+  throw new BrowserError('BROWSER_UNSUPPORTED', message, { kind: 'usage' })
+}

@@ -8,10 +8,10 @@ import { jsonType } from '@myelin/wire'
 import {
   assembleAgent,
   type createAgent,
-  type PageFeature,
   type Platform,
   type TrustedPeer,
 } from '../create-agent.ts'
+import type { PageFeature } from '../page-feature.ts'
 import { hostError } from './errors.ts'
 import type { Host } from './host.ts'
 import { openHostHome } from './host-home.ts'

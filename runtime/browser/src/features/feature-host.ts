@@ -3,20 +3,14 @@
 
 import { systemRandom as random } from '@myelin/base/system'
 import { aeads } from '@myelin/crypto/browser'
-import { Fabric } from '@myelin/fabric'
 import type { FeatureHost } from '@myelin/feature'
 import { gcm } from '@noble/ciphers/aes.js'
-import type { PageParts } from '../create-agent.ts'
-import { BrowserError } from '../errors.ts'
+import { requireOneCopy } from '../errors.ts'
+import type { PageParts } from '../page-feature.ts'
 import { Stack } from './stack.ts'
 
 export function featureHost({ fabric, home, clock, guard, judge, logger }: PageParts): FeatureHost {
-  // Under a second URL, a page loads the main module again, with classes and ciphers of its own.
-  if (!(fabric instanceof Fabric)) {
-    const message =
-      'the agent and its features come from two copies of Myelin; import createAgent from the browser.mjs in the folder of the features'
-    throw new BrowserError('BROWSER_UNSUPPORTED', message, { kind: 'usage' })
-  }
+  requireOneCopy(fabric.types)
   Object.assign(aeads, { 'aes-128-gcm': gcm, 'aes-256-gcm': gcm })
   for (const name of ['DisposableStack', 'AsyncDisposableStack'])
     if (!(name in globalThis)) Reflect.set(globalThis, name, Stack)

@@ -1,7 +1,7 @@
 // End-to-end encrypted groups for an agent in a page or an app: `myelin/browser/groups`.
 
 import { type AgentGroups, openPageGroups } from '@myelin/groups/page'
-import type { PageFeature } from '../create-agent.ts'
+import type { PageFeature } from '../page-feature.ts'
 import { featureHost } from './feature-host.ts'
 import { recordsOf } from './home-records.ts'
 

@@ -2,8 +2,8 @@
 
 import type { AgentVaults } from '@myelin/vault/feature'
 import { openPageVaults } from '@myelin/vault/page'
-import type { PageFeature } from '../create-agent.ts'
 import type { Records } from '../home/records.ts'
+import type { PageFeature } from '../page-feature.ts'
 import { featureHost } from './feature-host.ts'
 import { recordsOf } from './home-records.ts'
 

@@ -1,0 +1,3 @@
+// The published names of `myelin/browser/jobs`.
+
+export { jobs } from '@myelin/browser/jobs'
