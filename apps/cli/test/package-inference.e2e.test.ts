@@ -47,7 +47,6 @@ async function nameMissingParts(at: Machine): Promise<void> {
   const commands = {
     inference: 'model serve level.safetensors --encrypted',
     scores: 'model commit level.safetensors',
-    gpu: 'conformance vdaf-gpu .',
   }
   for (const [part, command] of Object.entries(commands)) {
     const { code, stderr } = await at.run(...words(command))
