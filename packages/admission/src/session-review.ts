@@ -15,7 +15,7 @@ export interface ReviewParts {
   /** Reports every change that affects judgements. */
   readonly guard: Pick<Guard, 'watch'>
   /** A visit concerns only the sessions of its own agent. */
-  readonly visitors?: Pick<Visitors, 'watch'>
+  readonly visitors?: Pick<Visitors, 'of' | 'watch'>
   readonly clock: Clock
 }
 
@@ -23,6 +23,7 @@ export interface ReviewParts {
 const waitMsMax = 60_000
 /** A new member takes nothing from others, and a review for each of a thousand would take minutes. */
 const gainWaitMs = 5_000
+const visitEnded = { code: 'SESSION_NOT_TRUSTED', reason: 'its visit has ended' } as const
 
 /** Runs until disposed. */
 export function reviewSessions({ agent, judge, guard, visitors, clock }: ReviewParts): Disposable {
@@ -58,7 +59,10 @@ export function reviewSessions({ agent, judge, guard, visitors, clock }: ReviewP
     clock.defer(review)
   }
   const changes = guard.watch((isGain) => (isGain ? plan(clock.wallMs() + gainWaitMs) : soon()))
-  const visits = visitors?.watch((visitor) => agent.expel(reviewOne, visitor))
+  // Also a peer with other trust loses its sessions, because handlers in them still act for the user.
+  const visits = visitors?.watch((visitor) =>
+    agent.expel(visitors.of(visitor) ? reviewOne : () => visitEnded, visitor),
+  )
   const arrivals = agent.watchPeers((event) => {
     if (event.kind !== 'connected') return
     if (event.peer.expiresMs !== undefined) plan(event.peer.expiresMs)

@@ -53,9 +53,10 @@ test('a visit ends with its token, unless the page has shown a later one', async
   assert.deepEqual([site.userOf(brief.id), await whoIs(renewed, site)], [undefined, 'ada'])
 })
 
-test('the token of another user ends what a page has begun', async (t) => {
+test('the token of another user ends what a page has begun, also if it has other trust', async (t) => {
   const site = await openSite(t)
   await using page = await createAgent()
+  await page.join(await site.invite())
   await page.join(await site.invite({ user: 'ada' }))
   const ends: unknown[] = []
   using _ = site.sessions.watch(({ kind }) => kind === 'disconnected' && ends.push(kind))
