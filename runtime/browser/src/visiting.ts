@@ -11,9 +11,13 @@ import type { PageClock } from './page-clock.ts'
 /** A URL that answers a POST with the text of `invite({ user })`, or a function that fetches that. */
 export type Login = string | URL | ((signal: AbortSignal) => Promise<Response>)
 
+type SecretSource = (signal: AbortSignal) => Promise<Uint8Array>
+
 export interface VisitingParts extends JoiningParts {
   readonly clock: PageClock
   readonly record: Pick<OwnRecord, 'renew'>
+  /** How each tab that visits a site gets the secret of another token, by the site's agent. */
+  readonly logins: Map<AgentId, Set<SecretSource>>
 }
 
 /** A visit is renewed after half of its time, but within these bounds, in ms. */
@@ -52,12 +56,46 @@ export async function visit(
   }
   if (trust.get(issuer) === undefined)
     judge.unstored.set(issuer, issuerEntry(undefined, first, { named: undefined, nowMs: 0 }))
-  await fabric.disconnect(issuer)
-  await fabric.connect(issuer, { token: secretOf(first), signal: closing })
-  fabric.dialWithTokens(issuer, nextSecret)
+  const secret = secretOf(first)
+  const connect = async (): Promise<void> => {
+    closing.throwIfAborted()
+    await fabric.disconnect(issuer)
+    await fabric.connect(issuer, { token: secret, signal: closing })
+  }
+  // Each tab visits when it loads, which must not end the calls of the others.
+  const isVisited = parts.logins.has(issuer) && fabric.isConnected(issuer)
+  const showing = isVisited
+    ? fabric.showAccessToken(issuer, secret, { signal: closing })
+    : undefined
+  await (showing?.catch(connect) ?? connect())
+  addLogin(parts, issuer, nextSecret, closing)
   renew().catch(() => {})
   await fabric.whenReady(issuer, closing)
   return issuer
+}
+
+export async function callLogin(login: Login, signal: AbortSignal): Promise<Response> {
+  return await (typeof login === 'function'
+    ? login(signal)
+    : fetch(login, { method: 'POST', signal }))
+}
+
+/** A new connection uses the login of the latest visit that lasts. */
+function addLogin(
+  { fabric, logins }: VisitingParts,
+  site: AgentId,
+  source: SecretSource,
+  closing: AbortSignal,
+): void {
+  closing.throwIfAborted()
+  const sources = (logins.get(site) ?? new Set<SecretSource>()).add(source)
+  logins.set(site, sources)
+  closing.addEventListener('abort', () => sources.delete(source))
+  fabric.dialWithTokens(site, async (signal) => {
+    const latest = [...sources].at(-1)
+    if (latest === undefined) throw unusable('the tab that has visited this site is closed')
+    return await latest(signal)
+  })
 }
 
 async function fetchToken(
@@ -66,12 +104,14 @@ async function fetchToken(
   given: AbortSignal,
 ): Promise<JoinToken> {
   const signal = AbortSignal.any([given, AbortSignal.timeout(loginMs)])
-  const response = await (typeof login === 'function'
-    ? login(signal)
-    : fetch(login, { method: 'POST', signal }))
+  const response = await callLogin(login, signal)
   if (!response.ok) {
-    const message = `the site has answered ${response.status} instead of a token; is the user logged in?`
-    throw new BrowserError('BROWSER_JOIN', message, { kind: 'usage' })
+    const isLoggedOut = [401, 403].includes(response.status)
+    const message = `the site has answered ${response.status} instead of a token${isLoggedOut ? '; log in' : ''}`
+    const details = isLoggedOut
+      ? ({ kind: 'usage', reason: 'logged_out' } as const)
+      : ({ kind: 'recoverable' } as const)
+    throw new BrowserError('BROWSER_JOIN', message, details)
   }
   if (parts.clock.follow(response.headers.get('date'))) await parts.record.renew()
   return readToken(parts, await response.text())
