@@ -21,8 +21,6 @@ interface Submitter {
   readonly jobs: { submit(queue: never, input: unknown, options: SubmitOptions): Promise<Handle> }
 }
 
-/** The enclosing job goes on in another attempt, which finds the remote job by its key. */
-const passingEnds: readonly unknown[] = ['JOB_CLOSED', 'JOB_LOST', 'JOB_TIME_LIMIT']
 /** Each preliminary result has all output so far, so a longer one is followed by a longer pause. */
 const pace = { pauseMsMin: 50, charactersPerMs: 20 } as const
 
@@ -70,7 +68,8 @@ export function jobTool(agent: Submitter, queue: string | Contract, options: Job
         ...(stepKey !== undefined && { idempotencyKey: stepKey }),
       })
       const cancel = (): void => {
-        if (signal?.aborted && !passingEnds.includes(signal.reason?.code))
+        // After any other end of its run, the enclosing job may go on, and finds the remote one by its key.
+        if (signal?.aborted && !/^JOB_(?!CANCELLED$)/.test(signal.reason?.code))
           job.cancel().catch(() => {})
       }
       signal?.addEventListener('abort', cancel)

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { Refusal } from '@myelin/fabric'
 import { eventually } from '@myelin/testkit'
 import { APICallError, isToolUIPart, jsonSchema, tool, type UIMessage } from 'ai'
-import { jobTool, serveChat } from '../src/index.ts'
+import { type ChatContext, jobTool, serveChat } from '../src/index.ts'
 import { deleteChat, listChats, openChat } from '../src/page/index.ts'
 import { chatType } from '../src/protocol.ts'
 import { Chat, never, openAgent, openTab, scriptedModel, shows, textsOf } from './scene.ts'
@@ -200,4 +201,69 @@ test('an answer is whole after a restart, and repeats only the call that was cut
   t.after(() => rmSync(home, { recursive: true, force: true }))
   await shows(chat, ['well?', 'I look. It is right.'])
   assert.deepEqual([model.doStreamCalls.length, lookups], [3, 1])
+})
+
+test('large messages hold up no other request of their page', async (t) => {
+  const site = await openAgent(t)
+  serveChat(site, { model: scriptedModel(() => ['seen']) })
+  const { agent, at, chat } = await openTab(t, site, 'ada')
+  const other = await openChat(Chat, { agent, at, id: 'other' })
+  t.after(() => other.dispose())
+  for (const one of [chat, other]) await one.sendMessage({ text: 'x'.repeat(4e6) })
+  await eventually(() => textsOf(other)[1] === 'seen')
+  assert.equal((await listChats({ agent, at })).length, 2)
+})
+
+test('the result of a tool of the page goes on to the model', async (t) => {
+  const site = await openAgent(t)
+  const model = scriptedModel((count) => (count === 1 ? [{ call: 'locate', input: {} }] : ['ah']))
+  serveChat(site, { model, tools: { locate: { inputSchema } } })
+  const { chat } = await openTab(t, site, 'ada')
+  await chat.sendMessage({ text: 'where?' })
+  await chat.addToolOutput({ tool: 'locate', toolCallId: 'call_0', output: 'Paris' })
+  await shows(chat, ['where?', 'ah'])
+  assert.match(JSON.stringify(model.doStreamCalls[1]?.prompt), /Paris/)
+})
+
+test('the model learns of each tool that has run, also after a stop or with an odd result', async (t) => {
+  const site = await openAgent(t)
+  const row = new (class Row {
+    id = 7n
+    text = 'x'.repeat(2e6)
+  })()
+  const outputs = [never, row]
+  const pay = tool({ inputSchema, execute: async () => await outputs.shift() })
+  const model = scriptedModel((count) => (count < 3 ? [{ call: 'pay', input: {} }] : ['paid']))
+  serveChat(site, { model, tools: { pay } })
+  const { chat } = await openTab(t, site, 'ada')
+  void chat.sendMessage({ text: 'one' })
+  await eventually(() => outputs.length === 1 && callOf(chat) !== undefined)
+  await chat.stop()
+  await chat.sendMessage({ text: 'two' })
+  await shows(chat, ['one', '', 'two', 'paid'])
+  const prompt = JSON.stringify(model.doStreamCalls[2]?.prompt)
+  assert.ok(prompt.includes('may have had its effect') && prompt.includes('{"id":"7","text":"xxx'))
+})
+
+test('a refused turn is not stored, and the page shows why', async (t) => {
+  const site = await openAgent(t)
+  const admit = ({ messages }: ChatContext) =>
+    assert.ok(messages.length < 3, new Refusal('No more today.'))
+  serveChat(site, { model: scriptedModel((count) => (count === 1 ? ['yes'] : [never])) }, { admit })
+  const { agent, at, chat } = await openTab(t, site, 'ada')
+  await chat.sendMessage({ files: [{ type: 'file', mediaType: 'image/png', url: 'no URL' }] })
+  assert.equal(chat.error?.message, 'the URL of a file is malformed')
+  await chat.sendMessage({ text: 'one' })
+  await shows(chat, ['one', 'yes'])
+  await chat.sendMessage({ text: 'two' })
+  assert.equal(chat.error?.message, 'No more today.')
+  assert.deepEqual(textsOf((await openTab(t, site, 'ada')).chat), ['one', 'yes'])
+  for (let count = 1; count <= 9; count += 1) {
+    const other = await openChat(Chat, { agent, at, id: `chat ${count}` })
+    t.after(() => other.dispose())
+    void other.sendMessage({ text: 'go' })
+    await eventually(() =>
+      count < 9 ? other.messages.length === 2 : /8 of your/.test(`${other.error}`),
+    )
+  }
 })

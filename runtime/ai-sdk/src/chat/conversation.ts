@@ -15,6 +15,10 @@ interface Last {
   readonly statuses: readonly JobStatus[]
 }
 
+export interface Caller extends Pick<ChatContext, 'user' | 'from'> {
+  readonly admit: ((context: ChatContext) => unknown) | undefined
+}
+
 export class Conversation {
   readonly #turns: Turns
   readonly #owner: Owner
@@ -31,7 +35,7 @@ export class Conversation {
   }
 
   /** A new turn stops one that is running. */
-  async change(change: Change, caller: Pick<ChatContext, 'user' | 'from'>): Promise<void> {
+  async change(change: Change, { admit, ...caller }: Caller): Promise<void> {
     if (change.kind !== 'stop') await checkMessages(change)
     await this.#inOrder(async () => {
       const last = await this.#last()
@@ -41,6 +45,8 @@ export class Conversation {
       const messages = await this.#messagesFor(change, last)
       if (messages === undefined) return
       const context = { ...caller, chat: this.#chat, messages, body: change.body }
+      await this.#turns.requireRoom(this.#owner)
+      await admit?.(context)
       const submitting = this.#turns.submit(this.#owner, (turn?.number ?? 0) + 1, context)
       this.#replace(await submitting.catch(refuseIfTooLarge))
       // The next change repeats a deletion that fails.

@@ -53,6 +53,27 @@ export function withAnswer(
   return [...(messages.at(-1)?.role === 'assistant' ? messages.slice(0, -1) : messages), answer]
 }
 
+/** For the model, the calls that earlier answers have left open are errors. It would otherwise not know of them, or run them. */
+export function withoutOpenCalls(messages: readonly UIMessage[]): UIMessage[] {
+  return messages.map((message, at) =>
+    at === messages.length - 1 ? message : { ...message, parts: message.parts.map(closed) },
+  )
+}
+
+function closed(part: Part): Part {
+  if (!isToolUIPart(part)) return part
+  if (part.state === 'approval-responded' && !part.approval.approved)
+    return { ...part, state: 'output-denied' } as Part
+  const isOpen =
+    part.state === 'input-available' ||
+    part.state === 'approval-responded' ||
+    (part.state === 'output-available' && part.preliminary === true)
+  if (!isOpen || part.providerExecuted) return part
+  const errorText =
+    'The answer was stopped before this call had a result. It may have had its effect.'
+  return { ...part, state: 'output-error', output: undefined, errorText } as Part
+}
+
 /** Refuses a change with messages that are malformed, or that a page may not write. */
 export async function checkMessages(change: Exclude<Change, { kind: 'stop' }>): Promise<void> {
   const messages = change.kind === 'continue' ? [change.answer] : change.messages
@@ -63,6 +84,13 @@ export async function checkMessages(change: Exclude<Change, { kind: 'stop' }>): 
     role === 'user' && !parts.some(isToolUIPart)
   if (change.kind !== 'continue' && !messages.every(isOwn))
     throw new Refusal('a page can only send messages of the user')
+  // It would make every later turn fail.
+  if (
+    messages.some(({ parts }) =>
+      parts.some((part) => part.type === 'file' && !URL.canParse(part.url)),
+    )
+  )
+    throw new Refusal('the URL of a file is malformed')
 }
 
 /** The stored answer with the decisions of the page's copy. Undefined if that has none which are still open. */

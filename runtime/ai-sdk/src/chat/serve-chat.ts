@@ -17,12 +17,14 @@ import { type HandlerInput, Refusal } from '@myelin/fabric'
 import { coreOf, type NodeAgent } from '@myelin/node'
 import type { ToolSet } from 'ai'
 import { type ChatEvent, type ChatRequest, chatType, registerChatType } from '../protocol.ts'
-import { Conversation } from './conversation.ts'
+import { type Caller, Conversation } from './conversation.ts'
 import { LiveAnswers } from './live-answers.ts'
 import { answerTurn, type ChatContext, type SettingsSource } from './turn-handler.ts'
 import { chatQueue, type Owner, Turns } from './turns.ts'
 
 export interface ChatOptions {
+  /** Called once before a turn is stored. If it throws a `Refusal`, nothing is stored, and the page shows its text. */
+  readonly admit?: ((context: ChatContext) => unknown) | undefined
   /** How many answers are written at once; 256 by default. */
   readonly concurrency?: number | undefined
   /** How long a conversation is kept after its last answer; ten years by default. */
@@ -32,6 +34,8 @@ export interface ChatOptions {
 const keepMsDefault = 3660 * 86_400_000
 /** That of a job's label. */
 const chatBytesMax = 256
+/** In all tabs of one user. Each keeps its conversation in memory. */
+const watchesMax = 100
 
 const chatId = custom<string>(
   'one line',
@@ -57,7 +61,7 @@ const requestForm = either(
 
 /**
  * Answers the conversations of pages that use `openChat`, and keeps them in the agent's home. `settings` are those of a
- * `ToolLoopAgent`, or a function that gives them for each turn. Disposing of the result ends that.
+ * `ToolLoopAgent`, or a function that gives them for each run of a turn. Disposing of the result ends that.
  *
  * It throws `FABRIC_HANDLER_EXISTS` if the agent serves a chat already.
  *
@@ -69,8 +73,12 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
   settings: SettingsSource<Tools>,
   options: ChatOptions = {},
 ): AsyncDisposable {
-  checkOptions('serveChat', options, { concurrency: is.number, keepMs: is.number })
-  const { concurrency = 256, keepMs = keepMsDefault } = options
+  checkOptions('serveChat', options, {
+    admit: is.callback,
+    concurrency: is.number,
+    keepMs: is.number,
+  })
+  const { admit, concurrency = 256, keepMs = keepMsDefault } = options
   const disposed = new AbortController()
   // A watch never ends by itself, so a close would wait for it.
   const closing = AbortSignal.any([disposed.signal, coreOf(agent).fabric.drain.signal])
@@ -78,7 +86,7 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
   const service = new ChatService(new Turns(agent, answers, keepMs), closing)
   registerChatType(agent.types)
   const handler = agent.handle(chatType, (message) =>
-    service.answer(message, agent.userOf(message.from)),
+    service.answer(message, { admit, from: message.from, user: agent.userOf(message.from) }),
   )
   const worker = agent.jobs.work<ChatContext>(
     chatQueue,
@@ -97,15 +105,20 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
 class ChatService {
   readonly #turns: Turns
   readonly #closing: AbortSignal
-  readonly #open = new Map<string, { readonly conversation: Conversation; users: number }>()
+  /** By their owner. */
+  readonly #holds = new Map<
+    string,
+    Set<{ readonly chat: string; readonly conversation: Conversation }>
+  >()
 
   constructor(turns: Turns, closing: AbortSignal) {
     this.#turns = turns
     this.#closing = closing
   }
 
-  answer(message: HandlerInput, user: string | undefined): unknown {
-    const { payload, from } = message
+  answer(message: HandlerInput, caller: Caller): unknown {
+    const { payload } = message
+    const { user, from } = caller
     if (!requestForm.accepts(payload))
       throw new Refusal(
         `this is no request of a chat, whose id is one line of 1 to ${chatBytesMax} bytes`,
@@ -114,7 +127,7 @@ class ChatService {
     const owner = user === undefined ? { peer: from } : { user }
     if (request.call === 'list') return this.#turns.summaries(owner)
     if (request.call === 'delete') return this.#delete(owner, request.chat)
-    return this.#watch(owner, request, { user, from }, message.signal)
+    return this.#watch(owner, request, caller, message.signal)
   }
 
   async #delete(owner: Owner, chat: string): Promise<null> {
@@ -126,7 +139,7 @@ class ChatService {
   async *#watch(
     owner: Owner,
     { chat, change, seen }: ChatRequest & { call: 'watch' },
-    caller: Pick<ChatContext, 'user' | 'from'>,
+    caller: Caller,
     signal: AbortSignal,
   ): AsyncGenerator<ChatEvent> {
     using held = this.#hold(owner, chat)
@@ -135,18 +148,20 @@ class ChatService {
   }
 
   #hold(owner: Owner, chat: string): Disposable & { readonly conversation: Conversation } {
-    const key = JSON.stringify([owner, chat])
-    const open = this.#open.get(key) ?? {
-      conversation: new Conversation(this.#turns, owner, chat),
-      users: 0,
-    }
-    this.#open.set(key, open)
-    open.users += 1
+    const key = JSON.stringify(owner)
+    const holds = this.#holds.get(key) ?? new Set()
+    if (holds.size >= watchesMax)
+      throw new Refusal(`you have ${watchesMax} chats open; close a tab, or dispose of a chat`)
+    const conversation =
+      holds.values().find((one) => one.chat === chat)?.conversation ??
+      new Conversation(this.#turns, owner, chat)
+    const hold = { chat, conversation }
+    this.#holds.set(key, holds.add(hold))
     return {
-      conversation: open.conversation,
+      conversation,
       [Symbol.dispose]: () => {
-        open.users -= 1
-        if (open.users === 0) this.#open.delete(key)
+        holds.delete(hold)
+        if (holds.size === 0) this.#holds.delete(key)
       },
     }
   }

@@ -1,13 +1,12 @@
 // The job that gives one answer. Its result is the whole message. Its parts are chunks of the AI SDK's stream, of which
 // a message is made if it ends in another way.
 
+import { kib } from '@myelin/base'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { RunningJob } from '@myelin/jobs'
+import { JobError, type RunningJob } from '@myelin/jobs'
 import {
-  AISDKError,
   convertToModelMessages,
-  isToolUIPart,
   ToolLoopAgent,
   type ToolLoopAgentSettings,
   type ToolSet,
@@ -17,7 +16,7 @@ import {
 } from 'ai'
 import { durable } from '../steps/durable.ts'
 import type { LiveAnswer, LiveAnswers } from './live-answers.ts'
-import { answerOf, joined } from './messages.ts'
+import { answerOf, joined, withoutOpenCalls } from './messages.ts'
 
 /** Whose turn it is. This is the input of the turn's job. */
 export interface ChatContext {
@@ -37,6 +36,9 @@ export type ChatSettings<Tools extends ToolSet> = ToolLoopAgentSettings<never, T
 export type SettingsSource<Tools extends ToolSet> =
   | ChatSettings<Tools>
   | ((context: ChatContext) => ChatSettings<Tools> | PromiseLike<ChatSettings<Tools>>)
+
+/** Half of the limit of a job, because MessagePack can be longer than JSON. */
+const partBytesMax = 512 * kib
 
 export async function* answerTurn(
   job: RunningJob<ChatContext>,
@@ -65,7 +67,7 @@ export async function* answerTurn(
   for (let [read, count, isLast] = [0, 0, false]; !isLast; ) {
     await due.promise
     const waiting = flushed
-    const parts = joined(answer.chunks.slice(read))
+    const parts = joined(answer.chunks.slice(read)).flatMap(storable)
     ;[due, flushed] = [Promise.withResolvers(), Promise.withResolvers()]
     ;[read, count, isLast] = [answer.chunks.length, count + parts.length, isOver]
     yield* parts
@@ -78,6 +80,15 @@ export async function* answerTurn(
 /** The conversation has to show a tool that has run, however its turn ends. */
 function hasEffect(chunk: UIMessageChunk): boolean {
   return chunk.type.startsWith('tool-output') && !('preliminary' in chunk && chunk.preliminary)
+}
+
+/** A chunk that fits no part is still in the result of a turn that ends well. */
+function storable(chunk: UIMessageChunk): UIMessageChunk | [] {
+  const json = JSON.stringify(chunk)
+  if (Buffer.byteLength(json) < partBytesMax) return JSON.parse(json)
+  if (chunk.type !== 'tool-output-available') return []
+  const errorText = 'The tool has run, but its result was too large to keep.'
+  return { type: 'tool-output-error', toolCallId: chunk.toolCallId, errorText }
 }
 
 async function generate(
@@ -97,7 +108,7 @@ async function generate(
   }
   try {
     const options = { tools, ignoreIncompleteToolCalls: true }
-    const prompt = await convertToModelMessages(messages.map(withoutUnrunCalls), options)
+    const prompt = await convertToModelMessages(withoutOpenCalls(messages), options)
     const { stream } = await new ToolLoopAgent({ ...settings, onError }).stream({
       prompt,
       abortSignal,
@@ -109,18 +120,10 @@ async function generate(
     }
   } catch (cause) {
     abortSignal.throwIfAborted()
-    // A worker reports an error, but no refusal. A step that has failed for good, or is its cause, ends the job.
+    // A worker reports an error, but no refusal. A step that has failed for good ends the job, also as a cause.
+    // The steps have had their attempts, so another one of the job would change nothing.
     const error = new Error(`no answer in the conversation "${job.input.chat}"`, { cause })
-    if (!AISDKError.isInstance(cause) && !(cause instanceof Refusal)) throw error
+    if (cause instanceof JobError) throw error
     await job.step('failure', () => Promise.reject(error), { attempts: 1 })
   }
-}
-
-/** A call that was approved and then stopped has no result, and must not run in a later turn. */
-function withoutUnrunCalls(message: UIMessage, at: number, all: readonly UIMessage[]): UIMessage {
-  if (at === all.length - 1) return message
-  const parts = message.parts.filter(
-    (part) => !isToolUIPart(part) || part.state !== 'approval-responded',
-  )
-  return { ...message, parts }
 }

@@ -2,6 +2,7 @@
 // conversation, and the others are deleted. Its labels say whose it is.
 
 import { once } from 'node:events'
+import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { Job, JobError, type JobStatus } from '@myelin/jobs'
 import type { NodeAgent } from '@myelin/node'
@@ -27,6 +28,7 @@ export interface Turn {
 
 const pageLength = 1000
 const titleLength = 60
+const runningMax = 8
 /** How long a stop waits until the answer so far is stored, in ms. */
 const flushMsMax = 500
 
@@ -67,6 +69,20 @@ export class Turns {
     const job: Turn['job'] = await this.#agent.jobs.get(status.id, { at: this.#agent.id })
     const { messages } = (await Job.storedInput(job)) as ChatContext
     return { job, number: numberOf(status), messages }
+  }
+
+  /** One user must not fill the slots of all. */
+  async requireRoom(labels: Owner): Promise<void> {
+    const { id: at, jobs } = this.#agent
+    const running = await jobs.list({
+      at,
+      queue: chatQueue,
+      labels,
+      state: 'running',
+      limit: runningMax,
+    })
+    if (running.length === runningMax)
+      throw new Refusal(`${runningMax} of your answers are being written; wait for one of them`)
   }
 
   async submit(owner: Owner, number: number, context: ChatContext): Promise<Turn> {

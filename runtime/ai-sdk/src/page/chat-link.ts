@@ -21,10 +21,22 @@ interface Pending {
 /** How long a change is tried while its server is away, in ms. */
 const patienceMs = 30_000
 const backoff = { firstMs: 100, maxMs: 1000 } as const
+/** The pause after a refusal, in ms. */
+const refusedMs = 15_000
+/** A request holds room of its session until it ends, so a longer change gets a request of its own. */
+const watchedChangeLengthMax = 16_384
 const refusals = ['FABRIC_FORBIDDEN', 'FABRIC_HANDLER_REFUSED', 'SESSION_MESSAGE_TOO_LARGE']
 
+export interface Follower {
+  /** Gets all events but the snapshots that answer `ask`. */
+  take(event: ChatEvent): void
+  /** The server refuses to go on. If that changes, a snapshot follows. */
+  refused(error: unknown): void
+}
+
 export function isRefusal(error: unknown): boolean {
-  return refusals.includes(Object(error).code)
+  const { code, reason } = Object(error)
+  return refusals.includes(code) || reason === 'logged_out'
 }
 
 export class ChatLink {
@@ -32,15 +44,14 @@ export class ChatLink {
   seen: Seen | undefined
   readonly #server: ChatServer
   readonly #chat: string
-  readonly #take: (event: ChatEvent) => void
+  readonly #follower: Follower
   #stop: AbortController | undefined
   #pending: Pending | undefined
 
-  /** `take` gets all events but the snapshots that answer `ask`. */
-  constructor(server: ChatServer, chat: string, take: (event: ChatEvent) => void) {
+  constructor(server: ChatServer, chat: string, follower: Follower) {
     this.#server = server
     this.#chat = chat
-    this.#take = take
+    this.#follower = follower
   }
 
   get isAsking(): boolean {
@@ -64,27 +75,43 @@ export class ChatLink {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { agent, at } = this.#server
-    for (let attempt = 1; !signal.aborted; attempt += 1) {
-      const asked = this.#pending ? { change: this.#pending.change } : { seen: this.seen }
-      const request = { call: 'watch', chat: this.#chat, ...asked }
+    for (let attempt = 1; !signal.aborted; ) {
+      const { change } = this.#pending ?? {}
+      const request = {
+        call: 'watch',
+        chat: this.#chat,
+        change,
+        seen: this.#pending ? undefined : this.seen,
+      }
+      const isLong = JSON.stringify(request).length > watchedChangeLengthMax
       try {
         for await (const { payload } of agent.requestStream(at, chatType, request, { signal })) {
           signal.throwIfAborted()
           attempt = 1
           this.#deliver(payload as ChatEvent)
+          if (isLong) break
         }
+        if (!isLong) throw new Error('the server has ended a watch')
       } catch (error) {
-        if (signal.aborted) return
         const isClosed = Object(error).code === 'FABRIC_CLOSED'
-        const pending = this.#pending
-        if (pending && (isClosed || isRefusal(error) || clock.wallMs() > pending.untilMs)) {
-          this.#pending = undefined
-          pending.reject(error)
-        }
+        if (signal.aborted) return
+        const isLasting = isRefusal(error) && this.#pending === undefined
+        this.#fail(error, isClosed || isRefusal(error))
         if (isClosed) return
+        const pauseMs = isLasting ? refusedMs : backoffBoundMs(attempt++, backoff)
+        await sleep(clock, pauseMs, signal).catch(() => {})
       }
-      await sleep(clock, backoffBoundMs(attempt, backoff), signal).catch(() => {})
     }
+  }
+
+  #fail(error: unknown, isFinal: boolean): void {
+    const pending = this.#pending
+    if (!isFinal && clock.wallMs() <= (pending?.untilMs ?? Infinity)) return
+    this.#pending = undefined
+    // A page that has only added a message still has all that the server has.
+    if (pending?.change?.kind !== 'append' || !this.seen?.isEnded) this.seen = undefined
+    if (pending === undefined) this.#follower.refused(error)
+    else pending.reject(error)
   }
 
   #deliver(event: ChatEvent): void {
@@ -98,6 +125,6 @@ export class ChatLink {
         ...(event.kind === 'end' ? { isEnded: true } : { cursor: event.cursor }),
       }
     if (pending && event.kind === 'snapshot') pending.resolve(event)
-    else this.#take(event)
+    else this.#follower.take(event)
   }
 }

@@ -24,7 +24,13 @@ export class ConversationTransport implements ChatTransport<UIMessage> {
   #isClosed = false
 
   constructor(server: ChatServer, id: string) {
-    this.#link = new ChatLink(server, id, (event) => this.#take(event))
+    this.#link = new ChatLink(server, id, {
+      take: (event) => this.#take(event),
+      refused: (error) => {
+        this.#feed?.error(forUser(error))
+        this.#feed = undefined
+      },
+    })
   }
 
   /** Resolves when the chat has its history. */
@@ -64,7 +70,7 @@ export class ConversationTransport implements ChatTransport<UIMessage> {
       },
       reject: (error) => {
         if (isRefusal(error)) this.#refused.add(messages.at(-1)?.id)
-        reject(error)
+        reject(forUser(error))
       },
     })
     return await promise
@@ -147,6 +153,13 @@ export class ConversationTransport implements ChatTransport<UIMessage> {
     chat.messages = snapshot.messages
     if (snapshot.state !== 'ended') void chat.sendMessage(undefined, { metadata: stream })
   }
+}
+
+/** A page shows the message, so that of a refusal is only what the server has said. */
+function forUser(error: unknown): unknown {
+  const { code, cause } = Object(error)
+  const said = code === 'FABRIC_HANDLER_REFUSED' && cause?.remoteMessage
+  return said ? new Error(said, { cause: error }) : error
 }
 
 function idsOf(messages: readonly UIMessage[]): string[] {

@@ -28,7 +28,9 @@ export async function openChat<Message extends UIMessage, Chat extends AbstractC
 ): Promise<Chat> {
   registerChatType(agent.types)
   const transport = new ConversationTransport({ agent, at }, id)
-  const chat = new Chat({ sendAutomaticallyWhen: isDecided, ...init, id, transport })
+  const sendAutomaticallyWhen: ChatInit<Message>['sendAutomaticallyWhen'] = (state) =>
+    isDecided(state) || (init.sendAutomaticallyWhen?.(state) ?? false)
+  const chat = new Chat({ ...init, id, transport, sendAutomaticallyWhen })
   chat.dispose = async () => {
     transport.close()
     await chat.stop()
@@ -66,9 +68,11 @@ async function ask({ agent, at }: ChatServer, request: ChatRequest): Promise<unk
   return (await agent.request(at, chatType, request)).payload
 }
 
-/** Whether the user has decided on all calls of the last answer that need an approval. */
+/** Whether the answer ends with calls that all have an approval or a result. The server goes on if the page has given one. */
 function isDecided({ messages }: { readonly messages: readonly UIMessage[] }): boolean {
-  const states = messages.at(-1)?.parts.map((part) => 'toolCallId' in part && part.state) ?? []
-  const isOpen = states.includes('approval-requested') || states.includes('input-available')
-  return states.includes('approval-responded') && !isOpen
+  const parts = messages.at(-1)?.parts ?? []
+  const states = parts
+    .slice(parts.findLastIndex(({ type }) => type === 'step-start') + 1)
+    .flatMap((part) => ('toolCallId' in part && !part.providerExecuted ? part.state : []))
+  return states.length > 0 && states.every((state) => /^output-|^approval-responded$/.test(state))
 }

@@ -1,7 +1,7 @@
 // Stores each call of a tool as a step. An error is a result too: the SDK shows it to the model, and repeats no tool.
 
 import { isGeneratorFunction } from 'node:util/types'
-import { hexEncode, isError, utf8Encode } from '@myelin/base'
+import { base64Encode, hexEncode, isError, mib, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { RunningJob } from '@myelin/jobs'
 import type { ToolExecutionOptions, ToolSet } from 'ai'
@@ -15,6 +15,9 @@ type Run = (
   options: CallOptions,
   show?: (output: unknown) => void,
 ) => Promise<unknown>
+
+/** Below the limit of a step. */
+const outputBytesMax = 7 * mib
 
 export function toolSteps(
   job: RunningJob,
@@ -31,10 +34,10 @@ export function toolSteps(
         `${toolName.replace(/\W/g, '_').slice(0, 64)} ${hexEncode(call).slice(0, 12)}`,
       )
       let thrown: unknown
-      const { output, error } = await job.step(name, async () => {
+      const { json, error } = await job.step(name, async () => {
         try {
           const given = await execute(input, { ...options, stepKey: `${job.id} ${name}` })
-          return { output: await lastOf(given, show) }
+          return { json: jsonOf(await lastOf(given, show)) }
         } catch (failure) {
           thrown = failure
           return { error: describe(failure) }
@@ -42,11 +45,28 @@ export function toolSteps(
       })
       if (error !== undefined)
         throw thrown ?? Object.assign(new Error(error.message), { toString: () => error.text })
-      return output
+      return JSON.parse(json)
     }
     return [toolName, { ...tool, execute: isGeneratorFunction(tool.execute) ? showing(run) : run }]
   })
   return Object.fromEntries(entries)
+}
+
+/** The model and the page get JSON anyway. Bytes become base64, which the SDK takes for files. */
+function jsonOf(output: unknown): string {
+  try {
+    const json = JSON.stringify(
+      output ?? null,
+      function (this: Record<string, unknown>, key, value) {
+        if (this[key] instanceof Uint8Array) return base64Encode(this[key])
+        return typeof value === 'bigint' ? String(value) : value
+      },
+    )
+    if (Buffer.byteLength(json) <= outputBytesMax) return json
+  } catch (cause) {
+    throw new TypeError('the tool has run, but its result is no JSON', { cause })
+  }
+  throw new RangeError(`the tool has run, but its result has over ${outputBytesMax / mib} MiB`)
 }
 
 /** `text` is what the SDK shows to the model. */
