@@ -19,11 +19,15 @@ import { webSocketPollMs } from '../limits.ts'
 import type { ByteStream, DialOptions, StreamTransport } from '../ports.ts'
 import { type MessageEvents, type MessageSocket, MessageStream } from './message-stream.ts'
 
+type SetTimer = (delayMs: number, callback: () => void) => unknown
+
 export interface WebSocketClientOptions {
   /** The path of the URL for addresses without /http-path. The default is `/`. */
   readonly path?: string
   /** Creates the socket, instead of the platform's WebSocket. */
   readonly connect?: (url: string) => PlatformWebSocket
+  /** Sets the timers of its streams, instead of `setTimeout`. */
+  readonly setTimer?: SetTimer
 }
 
 /** The part of a platform's WebSocket that is used (WHATWG WebSockets §3.1). */
@@ -46,6 +50,7 @@ const closeCodeDestroyed = 4_000
 /** Makes a transport that dials /…/tcp/…/ws and /…/tcp/…/tls/ws. It cannot listen. */
 export function websocketClient(options: WebSocketClientOptions = {}): StreamTransport {
   const { path = '/', connect = (url: string) => new WebSocket(url) } = options
+  const { setTimer = (delayMs, callback) => setTimeout(callback, delayMs) } = options
   return {
     kind: 'stream',
     name: 'websocket',
@@ -55,7 +60,8 @@ export function websocketClient(options: WebSocketClientOptions = {}): StreamTra
       if (endpoint.serverName !== undefined)
         throw refusal(address, 'has a /sni/ name, which a browser cannot set; dial that name')
       if (endpoint.port === 0) throw refusal(address, 'names port 0, which cannot be dialled')
-      return open(address, () => connect(urlOf(endpoint, endpoint.path ?? path)), dialOptions)
+      const url = urlOf(endpoint, endpoint.path ?? path)
+      return open(address, { connect: () => connect(url), setTimer }, dialOptions)
     },
     listen: async (address) => {
       read(address)
@@ -69,7 +75,7 @@ export function websocketClient(options: WebSocketClientOptions = {}): StreamTra
 
 function open(
   address: string,
-  connect: () => PlatformWebSocket,
+  { connect, setTimer }: { connect(): PlatformWebSocket; readonly setTimer: SetTimer },
   { signal }: DialOptions = {},
 ): Promise<ByteStream> {
   const what = `cannot dial ${address}`
@@ -103,17 +109,25 @@ function open(
     socket.addEventListener('open', () => {
       signal?.removeEventListener('abort', onAbort)
       if (signal?.aborted) return
-      resolve(streamOf(socket, address))
+      resolve(streamOf(socket, address, setTimer))
     })
   })
 }
 
-function streamOf(socket: PlatformWebSocket, remoteAddress: string): ByteStream {
+function streamOf(
+  socket: PlatformWebSocket,
+  remoteAddress: string,
+  setTimer: SetTimer,
+): ByteStream {
   const names = { transport: 'websocket', localAddress: unnamedAddress, remoteAddress }
-  return new MessageStream(names, (events) => messageSocket(socket, events))
+  return new MessageStream(names, (events) => messageSocket(socket, events, setTimer))
 }
 
-function messageSocket(socket: PlatformWebSocket, events: MessageEvents): MessageSocket {
+function messageSocket(
+  socket: PlatformWebSocket,
+  events: MessageEvents,
+  setTimer: SetTimer,
+): MessageSocket {
   let isWatching = false
   const poll = () => {
     isWatching = false
@@ -132,13 +146,13 @@ function messageSocket(socket: PlatformWebSocket, events: MessageEvents): Messag
     watchBuffer: () => {
       if (isWatching) return
       isWatching = true
-      setTimeout(poll, webSocketPollMs)
+      setTimer(webSocketPollMs, poll)
     },
     pause: () => {},
     resume: () => {},
     close: () => socket.close(1_000),
     terminate: () => socket.close(closeCodeDestroyed),
-    defer: (callback) => setTimeout(callback, 0),
+    defer: (callback) => setTimer(0, callback),
   }
 }
 
