@@ -195,6 +195,7 @@ class StoredMessage implements Deliverable {
   readonly payload: Uint8Array
   readonly timestampMs: number
   readonly priority: InboxMail['priority']
+  readonly cursor: number
   readonly origin: object | undefined
   readonly trace: string | undefined
   readonly #end: GivenMail['end']
@@ -205,6 +206,7 @@ class StoredMessage implements Deliverable {
 
   constructor({ mail, origin, end }: GivenMail, trace: string | undefined) {
     this.trace = trace
+    this.cursor = mail.cursor
     this.origin = origin
     this.type = mail.type
     this.payload = mail.payload

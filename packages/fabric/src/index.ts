@@ -70,7 +70,9 @@ export type {
   ContractMeshSends,
   ContractTopics,
 } from './contracts/contract-calls.ts'
+export { mapValues } from './contracts/contract-checks.ts'
 export { withContracts } from './contracts/contract-members.ts'
+export { readMessages } from './contracts/contract-readers.ts'
 export type {
   DatagramChannel,
   DatagramEndpoint,
@@ -104,7 +106,7 @@ export type { Audience, BroadcastOutcome, Subject } from './messages/audience.ts
 export type { HiddenRoutes } from './messages/circuit-path.ts'
 export type { Deliverable } from './messages/deliverable.ts'
 export { encodeAnswer } from './messages/deliverable.ts'
-export { HandlerSignals } from './messages/handler-input.ts'
+export { HandlerSignals, mailOf } from './messages/handler-input.ts'
 export type { DispatchCounts } from './messages/handler-runs.ts'
 export type {
   AnswerOf,
@@ -151,6 +153,7 @@ export {
   requireTopicPattern,
   resourceOfTopic,
 } from './topics/topic.ts'
+export { readTopic } from './topics/topic-reader.ts'
 export { encodeTunnelHead, TunnelReader } from './tunnels/tunnel-head.ts'
 export { type TunnelBase, tunnelStream } from './tunnels/tunnel-stream.ts'
 export { type TunnelParts, Tunnels } from './tunnels/tunnels.ts'

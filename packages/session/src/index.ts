@@ -98,3 +98,5 @@ export {
 } from './session-options.ts'
 export { relayedStream } from './streams/relayed-stream.ts'
 export type { SessionStream } from './streams/session-stream.ts'
+export { bytesOfChunk } from './streams/stream-chunk.ts'
+export { readableOf, writableOf } from './streams/web-streams.ts'

@@ -4,4 +4,9 @@ export { checkMsgpack } from './encoding/msgpack-scan.ts'
 export { plainValue, UnfitValue, type ValueForm } from './encoding/plain-value.ts'
 export { namingField, refusedField } from './encoding/refused-field.ts'
 export { isPieceType, wholeTypeOf } from './message-types/piece-types.ts'
-export { textMark, wasMarkedAsText, withoutTextMark } from './message-types/text-payload.ts'
+export {
+  markReaders,
+  textMark,
+  wasMarkedAsText,
+  withoutTextMark,
+} from './message-types/text-payload.ts'

@@ -30,6 +30,8 @@ export interface Deliverable
   readonly canReply?: IncomingMessage['canReply']
   /** Only a request whose caller can cancel it, or go away, has this. */
   readonly served?: Caller | undefined
+  /** Only mail has its place in the inbox. */
+  readonly cursor?: number
   /** Has the message delivered again, without counting this attempt. */
   postpone?(delayMs?: number): void
   /** Takes what the handler has thrown. It stays with this agent. */

@@ -8,6 +8,8 @@ import type { Priority } from '@myelin/session'
 import type { Caller, Deliverable } from './deliverable.ts'
 import type { HandlerInput } from './message.ts'
 
+type StoredMail = Required<Pick<Deliverable, 'cursor' | 'postpone'>>
+
 /** Aborts the controllers that it holds when a signal aborts, with one listener for all. */
 class AbortGroup extends Set<AbortController> {
   readonly signal: AbortSignal
@@ -59,6 +61,7 @@ export class Input implements HandlerInput {
   declare readonly trace?: string
   readonly #caller: Caller | undefined
   readonly #origin: object | undefined
+  readonly #mail: StoredMail | undefined
   readonly #signals: HandlerSignals
   #controller: AbortController | undefined
   #isFinished = false
@@ -79,12 +82,18 @@ export class Input implements HandlerInput {
     if (message.trace !== undefined) this.trace = message.trace
     this.#caller = message.served
     this.#origin = message.origin
+    this.#mail = message.cursor === undefined ? undefined : (message as StoredMail)
     this.#signals = signals
   }
 
   /** The program of this agent that has sent a message. Undefined for the messages of peers. */
   static originOf(input: HandlerInput): object | undefined {
     return #origin in input ? input.#origin : undefined
+  }
+
+  /** Undefined unless the message is mail. */
+  static mailOf(input: HandlerInput): StoredMail | undefined {
+    return #mail in input ? input.#mail : undefined
   }
 
   /** Called when the handler has ended. It is static, so that handlers do not see it. */
@@ -123,3 +132,4 @@ export class Input implements HandlerInput {
 }
 
 export const originOf: typeof Input.originOf = (input) => Input.originOf(input)
+export const mailOf: typeof Input.mailOf = (input) => Input.mailOf(input)

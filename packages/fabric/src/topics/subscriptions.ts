@@ -1,13 +1,13 @@
 // The subscribing side: it gives the publications of peers to the handlers. `SubscriptionList` tells
 // the peers what this agent subscribes to.
 
-import { AsyncQueue, type Clock, isPromise } from '@myelin/base'
+import { type Clock, isPromise } from '@myelin/base'
 import type { Connections, Link } from '@myelin/connections'
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
 import type { IncomingMessage } from '@myelin/session'
 import type { MessageTypes } from '@myelin/wire'
-import { publicationsUnreadMax, subscriptionsMax } from '../limits.ts'
+import { subscriptionsMax } from '../limits.ts'
 import type { Deliverable } from '../messages/deliverable.ts'
 import type { Dispatcher, RunRoute } from '../messages/dispatcher.ts'
 import type { Received } from '../messages/message.ts'
@@ -26,6 +26,7 @@ import { decodePosition, isPosition, positionBytes } from './position-codec.ts'
 import { decodePublicationHead, type PublicationHead } from './publication-codec.ts'
 import { SubscriptionList } from './subscription-list.ts'
 import { requireTopicPattern, TopicTable } from './topic.ts'
+import { readTopic } from './topic-reader.ts'
 
 export interface SubscriptionParts {
   readonly clock: Clock
@@ -84,57 +85,9 @@ export class Subscriptions {
     return { ready: this.#list.telling, [Symbol.dispose]: end }
   }
 
-  /**
-   * Publishers wait while the program does not read: each publication counts as unread until it is
-   * taken.
-   */
-  read(
-    pattern: string,
-    { signal, onGap }: TopicReaderOptions,
-    source: Subscribable = this,
-  ): TopicReader {
-    signal?.throwIfAborted()
-    type Item = { readonly publication: Publication; taken(): void }
-    const queue = new AsyncQueue<Item>(publicationsUnreadMax, (item) => item.taken())
-    const enqueue = (publication: Publication) => {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      if (queue.push({ publication, taken: resolve })) return promise
-      throw new FabricError(
-        'FABRIC_SUBSCRIPTIONS_FULL',
-        `the reader of "${pattern}" is too slow: too many publications are waiting`,
-      )
-    }
-    const subscription = source.subscribe(pattern, enqueue, { onGap })
-    const end = () => queue.close()
-    this.#readers.add(end)
-    const stop = () => {
-      subscription[Symbol.dispose]()
-      this.#readers.delete(end)
-      signal?.removeEventListener('abort', abort)
-    }
-    const abort = () => {
-      stop()
-      queue.close(signal?.reason)
-    }
-    signal?.addEventListener('abort', abort, { once: true })
-    const leave = async (): Promise<IteratorResult<Publication>> => {
-      stop()
-      await queue.return()
-      return { done: true, value: undefined }
-    }
-    return {
-      ready: subscription.ready,
-      next: async () => {
-        const next = await queue.next()
-        if (next.done === true) return { done: true, value: undefined }
-        return { done: false, value: next.value.publication }
-      },
-      return: leave,
-      [Symbol.dispose]: () => void leave(),
-      [Symbol.asyncIterator]() {
-        return this
-      },
-    }
+  read(pattern: string, options: TopicReaderOptions, source: Subscribable = this): TopicReader {
+    const subscribe = source.subscribe.bind(source)
+    return readTopic({ subscribe, readers: this.#readers }, pattern, options)
   }
 
   /** Takes a publication or a position from a session. Returns false if the message is neither. */
