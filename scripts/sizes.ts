@@ -3,7 +3,7 @@
 
 const recordedBytes = {
   /** Compressed by gzip. */
-  'the module for pages': 199_995,
+  'the module for pages': 221_737,
   /** The time to start and the memory grow with the code that Node.js has to parse. */
   'the code that a plain agent loads': 2_794_000,
 } as const

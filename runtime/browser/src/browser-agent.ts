@@ -13,9 +13,9 @@ import {
   type TopicsWithContracts,
   withContracts,
 } from '@myelin/fabric'
-import type { AgentId, TrustStore } from '@myelin/identity'
+import type { AgentId } from '@myelin/identity'
 import type { JoinOptions } from './joining.ts'
-import type { PageMembers } from './own-members.ts'
+import type { PageMembers, PageTrust } from './own-members.ts'
 import type { Login } from './visiting.ts'
 
 /** An agent in a page. `createAgent` makes one. */
@@ -49,7 +49,7 @@ export class BrowserAgent implements AsyncDisposable {
   readonly topics: TopicsWithContracts
   readonly sessions: AgentSessions
   /** The agents that may connect, and their roles. */
-  readonly trust: TrustStore
+  readonly trust: PageTrust
   readonly #members: PageMembers
   #closing: Promise<void> | undefined
 
@@ -108,7 +108,7 @@ export class BrowserAgent implements AsyncDisposable {
     return this.#members.visit(login)
   }
 
-  /** Lets handlers end, closes all sessions, and gives the home free for another tab. */
+  /** Lets handlers end, and closes all sessions. If other tabs have the same home, the agent goes on there. */
   close(options: CloseOptions = {}): Promise<void> {
     checkOptions('close', options, closeRules)
     this.#closing ??= this.#members.close(options)

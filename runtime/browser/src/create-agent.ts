@@ -1,65 +1,19 @@
-// The composition root of an agent in a page: wires home, session, guard, transport and fabric.
+// `createAgent` of a page, which chooses between an agent that tabs share and one that this page has alone.
 
-import type { Logger } from '@myelin/base'
-import { exceptionPrinter } from '@myelin/base/exceptions'
 import { checkOptions, is, type OptionRules } from '@myelin/base/options'
-import { systemRandom as random } from '@myelin/base/system'
-import { type CloseOptions, Fabric } from '@myelin/fabric'
-import { Guard, type Policy, SecurityLog } from '@myelin/guard'
-import { type AgentId, rolesOr } from '@myelin/identity'
-import {
-  protocolVersions,
-  Resumptions,
-  type SessionEnvironment,
-  sessionEnvironment,
-} from '@myelin/session'
-import type { StreamTransport } from '@myelin/transport'
 import { websocketClient } from '@myelin/transport/browser'
-import { builtInMessageTypes } from '@myelin/wire'
-import { PeerAuthorizer } from './admission.ts'
-import { BrowserAgent } from './browser-agent.ts'
+import { type AgentOptions, assembleAgent, type Platform } from './assembly.ts'
+import type { BrowserAgent } from './browser-agent.ts'
 import { openHome } from './home/home.ts'
-import { KeptPeers } from './kept-peers.ts'
-import { ownMembers, ownServices } from './own-members.ts'
-import { OwnRecord } from './own-record.ts'
-import { pageClock } from './page-clock.ts'
-import type { AnyFeature, End, MembersOf, PageParts } from './page-feature.ts'
+import type { AnyFeature, MembersOf } from './page-feature.ts'
+import { openSharedAgent } from './tabs/shared-agent.ts'
 import { watchWakes } from './wake-watch.ts'
 
-/** An agent to trust from the start. */
-export interface TrustedPeer {
-  readonly agent: AgentId
-  /** `peer` by default: messages, streams and mail. */
-  readonly roles?: readonly string[]
-}
-
 /** Options of `createAgent`. */
-export interface CreateAgentOptions<
-  Features extends readonly AnyFeature[] = readonly AnyFeature[],
-> {
-  /** The name that peers see; `page` by default. */
-  readonly name?: string
-  /**
-   * The name under which the browser keeps the agent's keys, trust and mail for this site. Without
-   * it, the agent ends with its page.
-   */
-  readonly home?: string
-  /** Written to the trust store, beside what it holds. */
-  readonly trust?: readonly TrustedPeer[]
-  /** Roles and what they allow, instead of the default ones. */
-  readonly policy?: Policy
-  readonly logger?: Logger
-  /** Jobs, groups and vaults (docs/guides/web-pages.md). Each opens before the first session does. */
+export interface CreateAgentOptions<Features extends readonly AnyFeature[] = readonly AnyFeature[]>
+  extends AgentOptions {
+  /** Jobs, groups and vaults (docs/guides/web-pages.md). With groups or vaults, only one tab can have the home. */
   readonly features?: Features
-}
-
-/** What differs between a page and an app. */
-export interface Platform {
-  readonly openHome: typeof openHome
-  readonly transport: StreamTransport
-  readonly watchWakes?: typeof watchWakes
-  /** Ends the refusal "its agent has no address for …". */
-  readonly listenAdvice: string
 }
 
 const createAgentRules: OptionRules<CreateAgentOptions> = {
@@ -72,122 +26,23 @@ const createAgentRules: OptionRules<CreateAgentOptions> = {
 }
 
 /**
- * Creates an agent in this page. It connects to the agents that it has joined earlier. Throws
- * `BROWSER_HOME` if the home is open in another tab.
+ * Creates an agent in this page, or reaches the one that another tab with the same home has. It connects to the
+ * agents that it has joined earlier. Throws `BROWSER_HOME` if another tab has the home and cannot share it.
  */
 export async function createAgent<const Features extends readonly AnyFeature[] = []>(
   options: CreateAgentOptions<Features> = {},
 ): Promise<BrowserAgent & MembersOf<Features>> {
   checkOptions('createAgent', options, createAgentRules)
-  return assembleAgent(options, {
+  const platform: Platform = {
     openHome,
     transport: websocketClient(),
     watchWakes,
     listenAdvice: 'browsers; start that agent with --listen /ip4/127.0.0.1/tcp/4682/ws',
-  })
-}
-
-export async function assembleAgent<Features extends readonly AnyFeature[]>(
-  options: CreateAgentOptions<Features>,
-  platform: Platform,
-): Promise<BrowserAgent & MembersOf<Features>> {
-  // Not every browser has AsyncDisposableStack.
-  const ends: End[] = []
-  const close = async (closing: CloseOptions = {}): Promise<void> => {
-    const end = ends.pop()
-    if (end === undefined) return
-    try {
-      await end(closing)
-    } finally {
-      // The home is given back even if its mail could not be stored.
-      await close(closing)
-    }
   }
-  try {
-    const parts = await openParts(options, platform, ends)
-    const wakes = platform.watchWakes?.(parts.fabric, parts.clock)
-    ends.push(() => wakes?.[Symbol.dispose]())
-    const members = ownMembers({ ...platform, ...parts, ...parts.home, close })
-    const agent = new BrowserAgent(members)
-    const tab = { ...parts, members, services: ownServices(parts), ownFabric: () => parts.fabric }
-    for (const feature of options.features ?? [])
-      Object.assign(agent, 'inEachTab' in feature ? feature.inEachTab(tab) : await feature(parts))
-    await parts.kept.rejoin()
-    return agent as BrowserAgent & MembersOf<Features>
-  } catch (error) {
-    await close()
-    throw error
-  }
-}
-
-/** Adds to `ends` what closes the parts, in the order of opening. */
-async function openParts(
-  options: CreateAgentOptions,
-  { openHome, transport }: Platform,
-  ends: End[],
-): Promise<PageParts> {
-  const clock = pageClock()
-  const { name = 'page', logger = exceptionPrinter(clock), policy } = options
-  const home = await openHome(options.home, { random, logger })
-  ends.push(() => home.close())
-  const { keys, trust } = home
-  for (const { agent, roles } of options.trust ?? [])
-    await trust.add({ agent, ...rolesOr(roles, trust.get(agent)), addedMs: clock.wallMs() })
-  const record = await OwnRecord.open({ keys, name, clock })
-  ends.push(() => record[Symbol.dispose]())
-  const types = builtInMessageTypes()
-  const log = new SecurityLog(clock, logger)
-  const guard = new Guard({ clock, log, types, self: keys.agent, ...(policy && { policy }) })
-  ends.push(() => guard.close())
-  const judge = new PeerAuthorizer({ self: keys.agent, trust, guard, log })
-  const fabric = new Fabric({
-    name,
-    environment: environmentOf({ keys, logger, clock, record, judge }),
-    guard,
-    admit: (candidate) => judge.admit(candidate),
-    takeToken: async () => ({ ok: false, fault: 'token_unknown' }),
-    log,
-    types,
-    transport,
-    mail: {
-      signer: keys,
-      store: home.mailStore,
-      options: home.mailOptions,
-      gateOf: (agent) => judge.gateOf(agent),
-      isShut: (agent) => guard.isBlocked(agent),
-    },
-  })
-  ends.push((closing) => fabric.close(closing))
-  home.attend?.(fabric.mailbox)
-  const kept = new KeptPeers({ ...home, fabric, judge })
-  return { fabric, home, clock, record, guard, judge, kept, logger, ends }
-}
-
-interface EnvironmentParts extends Pick<SessionEnvironment, 'keys' | 'logger' | 'clock'> {
-  readonly record: OwnRecord
-  readonly judge: PeerAuthorizer
-}
-
-function environmentOf({
-  keys,
-  logger,
-  clock,
-  record,
-  judge,
-}: EnvironmentParts): SessionEnvironment {
-  return sessionEnvironment({
-    clock,
-    random,
-    logger,
-    keys,
-    record: () => record.current,
-    authorize: (candidate) => judge.admit(candidate),
-    // WebAssembly has vectors, but no instructions for AES. Browsers have no zstd.
-    abilities: {
-      ...protocolVersions,
-      suites: ['chacha20-poly1305'],
-      compressions: ['lz4', 'none'],
-    },
-    resumptions: new Resumptions({ clock }),
-  })
+  const { home } = options
+  const features: readonly AnyFeature[] = options.features ?? []
+  if (home === undefined || !features.every((feature) => 'inEachTab' in feature))
+    return await assembleAgent(options, platform)
+  const agent = await openSharedAgent({ ...options, home, features }, platform)
+  return agent as BrowserAgent & MembersOf<Features>
 }

@@ -7,7 +7,7 @@ import { MessageTypes } from '@myelin/wire'
 export type BrowserErrorCode =
   /** A join token cannot be read or has expired, or a site has given none. */
   | 'BROWSER_JOIN'
-  /** The home of the agent is open in another tab, or its database cannot be used. */
+  /** The home's database cannot be used, another tab has the home and cannot share this, or that tab has gone. */
   | 'BROWSER_HOME'
   /** The browser or the page lacks something that an agent needs. */
   | 'BROWSER_UNSUPPORTED'
@@ -30,4 +30,15 @@ export function requireOneCopy(types: MessageTypes): void {
   const message =
     'the agent and its features come from two copies of Myelin; import createAgent from the browser.mjs in the folder of the features'
   throw new BrowserError('BROWSER_UNSUPPORTED', message, { kind: 'usage' })
+}
+
+export function holderGone(): BrowserError {
+  const message =
+    'the tab that ran the agent has gone, and another takes over; repeat the call if that does no harm'
+  return new BrowserError('BROWSER_HOME', message, { kind: 'recoverable', reason: 'holder_gone' })
+}
+
+export function holderOnly(what: string): BrowserError {
+  const message = `${what} works only in the tab that runs the agent; do without it, or close the other tabs`
+  return new BrowserError('BROWSER_HOME', message, { kind: 'usage', reason: 'not_holder' })
 }

@@ -14,7 +14,8 @@
  */
 export { Refusal, reply } from '@myelin/fabric'
 export { jsonType } from '@myelin/wire'
+export type { TrustedPeer } from './assembly.ts'
 export { BrowserAgent } from './browser-agent.ts'
-export { type CreateAgentOptions, createAgent, type TrustedPeer } from './create-agent.ts'
+export { type CreateAgentOptions, createAgent } from './create-agent.ts'
 export { BrowserError, type BrowserErrorCode } from './errors.ts'
 export type { JoinOptions } from './joining.ts'

@@ -9,12 +9,13 @@ import {
   decodeJoinToken,
   issuerEntry,
   type JoinToken,
+  type TrustEntry,
   type TrustStore,
 } from '@myelin/identity'
 import type { StreamTransport } from '@myelin/transport'
 import type { PeerAuthorizer } from './admission.ts'
 import { BrowserError } from './errors.ts'
-import { rememberPeer } from './home/joined-peers.ts'
+import { hasJoinedBy, rememberPeer } from './home/joined-peers.ts'
 
 export interface JoinOptions {
   /** What the issuer may do here. By default it is a `peer`, or the counterpart of the role in the token. */
@@ -50,13 +51,16 @@ export async function join(
   if (before === undefined && clock.wallMs() >= token.expiresMs)
     throw unusable('it has expired; ask for a new one')
   const entry = issuerEntry(before, token, { named: roles, nowMs: clock.wallMs() })
+  // Each tab joins when it loads, which must not end the calls of the others.
+  const isSame = before !== undefined && textOf(entry) === textOf(before)
+  if (isSame && (await hasJoinedBy(store, token)) && fabric.isConnected(issuer)) return issuer
   judge.unstored.set(issuer, entry)
   try {
     // Only a new session shows the token, and has the new roles.
     await fabric.disconnect(issuer)
     fabric.learn({ agent: issuer, addresses, staticKey })
-    await fabric.connect(issuer, { token: token.secret, signal })
-    await rememberPeer(store, { agent: issuer, addresses, staticKey })
+    const { name } = await fabric.connect(issuer, { token: token.secret, signal })
+    await rememberPeer(store, { agent: issuer, addresses, staticKey, name }, token.secret)
     if (entry !== before) await trust.add(entry)
   } catch (error) {
     void fabric.disconnect(issuer).catch(() => {})
@@ -81,4 +85,8 @@ export function unusable(reason: string): BrowserError {
   return new BrowserError('BROWSER_JOIN', `the join token cannot be used: ${reason}`, {
     kind: 'usage',
   })
+}
+
+function textOf(entry: TrustEntry): string {
+  return JSON.stringify(entry, Object.keys(entry).sort())
 }

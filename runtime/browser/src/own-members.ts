@@ -1,5 +1,6 @@
 // The innermost layer of a page's members: those of a fabric in this page. Contracts come on top of it.
 
+import { KeyedMutex } from '@myelin/base'
 import type { Agent, CloseOptions, Fabric, Messaging } from '@myelin/fabric'
 import type { Verdict } from '@myelin/guard'
 import type { AgentId, TrustStore } from '@myelin/identity'
@@ -11,13 +12,24 @@ import { type Login, type VisitingParts, visit } from './visiting.ts'
 
 type Connecting = 'stream' | 'connect' | 'disconnect' | 'peers' | 'sessions' | 'stats'
 
+/** The agents that may connect, and their roles. */
+export type PageTrust = Pick<
+  TrustStore,
+  'size' | 'get' | 'list' | 'add' | 'remove' | 'lapse' | 'watch'
+>
+
 /** Its functions need no `this`. */
 export interface PageMembers
   extends Pick<Agent, 'id' | 'name' | 'types' | 'closeSignal' | keyof Messaging | Connecting> {
-  readonly trust: TrustStore
+  readonly trust: PageTrust
   join(token: string, options?: JoinOptions): Promise<AgentId>
   visit(login: Login): Promise<AgentId>
   close(options: CloseOptions): Promise<void>
+}
+
+export interface OwnMembers extends PageMembers {
+  /** The visit is renewed until the signal aborts, or the agent closes. */
+  visit(login: Login, until?: AbortSignal): Promise<AgentId>
 }
 
 /** What a feature needs beside the members. Its functions need no `this`. */
@@ -37,15 +49,18 @@ interface OwnServicesParts {
   readonly judge: PeerAuthorizer
 }
 
-export interface OwnMembersParts extends VisitingParts {
+export interface OwnMembersParts extends Omit<VisitingParts, 'logins'> {
   readonly kept: KeptPeers
   /** Ends the fabric and everything below it. */
   close(options: CloseOptions): Promise<void>
 }
 
-export function ownMembers(parts: OwnMembersParts): PageMembers {
+export function ownMembers(parts: OwnMembersParts): OwnMembers {
   const { fabric, trust, kept } = parts
   const { id, name, types, closeSignal, sessions, drain } = fabric
+  const visiting: VisitingParts = { ...parts, logins: new Map() }
+  // Tabs that load together join with one token.
+  const joins = new KeyedMutex<string>({ startsSynchronously: true })
   return {
     ...fabric.messaging(),
     id,
@@ -58,8 +73,12 @@ export function ownMembers(parts: OwnMembersParts): PageMembers {
     disconnect: fabric.disconnect.bind(fabric),
     peers: fabric.peers.bind(fabric),
     stats: fabric.stats.bind(fabric),
-    join: async (token, options) => kept.keep(await join(parts, token, options)),
-    visit: async (login) => kept.keep(await visit(parts, login, drain.signal)),
+    join: (token, options) =>
+      joins.run(token, async () => kept.keep(await join(parts, token, options))),
+    visit: async (login, until) => {
+      const closing = until ? AbortSignal.any([until, drain.signal]) : drain.signal
+      return kept.keep(await visit(visiting, login, closing))
+    },
     close: (options) => drain.run(options.drainMs).then(() => parts.close(options)),
   }
 }

@@ -224,12 +224,6 @@ test(
   },
 )
 
-test('two tabs cannot have one home at a time', inChromium, async () => {
-  const open = `return await myelin.createAgent({ home: 'test' }).then(() => 'open', (error) => error.code)`
-  assert.equal(await inPage(await openPage(browser, site), {}, open), 'open')
-  assert.equal(await inPage(await openPage(browser, site), {}, open), 'BROWSER_HOME')
-})
-
 function* pieces(bytes: number): Generator<Uint8Array> {
   for (let at = 0; at < bytes; at += pieceBytes)
     yield new Uint8Array(pieceBytes).fill(at / pieceBytes)

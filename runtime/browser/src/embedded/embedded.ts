@@ -1,16 +1,11 @@
 // Puts the agent of web pages on a host: its home in the host's file, its sessions on the host's sockets.
 
 import { describeError } from '@myelin/base'
-import { systemClock } from '@myelin/base/system'
 import { Refusal, reply } from '@myelin/fabric'
-import { agentNameRule, readAgentName, rolesOr } from '@myelin/identity'
+import { agentNameRule, readAgentName } from '@myelin/identity'
 import { jsonType } from '@myelin/wire'
-import {
-  assembleAgent,
-  type createAgent,
-  type Platform,
-  type TrustedPeer,
-} from '../create-agent.ts'
+import { addTrust, assembleAgent, type Platform, type TrustedPeer } from '../assembly.ts'
+import type { createAgent } from '../create-agent.ts'
 import type { PageFeature } from '../page-feature.ts'
 import { hostError } from './errors.ts'
 import type { Host } from './host.ts'
@@ -48,17 +43,8 @@ export function embeddedIn(host: Host): Embedded {
   }
 }
 
-/** Writes only the trust that the home lacks, so that the agent also starts on a full disk. */
-function trusting(trusted: readonly TrustedPeer[] = []): PageFeature {
-  return async ({ home: { trust } }) => {
-    for (const { agent, roles } of trusted) {
-      const known = trust.get(agent)
-      const wanted = rolesOr(roles, known)
-      if (JSON.stringify(known?.roles) !== JSON.stringify(wanted.roles))
-        await trust.add({ agent, ...wanted, addedMs: systemClock.wallMs() })
-    }
-    return {}
-  }
+function trusting(trusted: readonly TrustedPeer[] | undefined): PageFeature {
+  return ({ home, clock }) => addTrust(home.trust, trusted, clock).then(() => ({}))
 }
 
 function requireFunctions(host: Host): void {

@@ -4,6 +4,8 @@
 import { BrowserError } from '../errors.ts'
 
 const version = 1
+/** The entry of `keys` that tells which tab may write. */
+const holderEntry = 'holder'
 
 /** The tables. `entries` has bytes by their path, and `keys` what only the browser can read. */
 export const tables = ['entries', 'keys', 'mail'] as const
@@ -24,6 +26,7 @@ export class HomeDatabase {
   #connection: IDBDatabase
   #opening: Promise<void> | undefined
   #isClosed = false
+  #claim: { readonly mark: unknown; deposed(): void } | undefined
 
   constructor(name: string, connection: IDBDatabase) {
     this.#name = name
@@ -32,7 +35,27 @@ export class HomeDatabase {
 
   /** Begins a transaction. Call it within `attempt`. */
   transaction(names: Table | readonly Table[], mode: IDBTransactionMode): IDBTransaction {
-    return this.#connection.transaction([names].flat(), mode, { durability: 'strict' })
+    const claim = mode === 'readwrite' ? this.#claim : undefined
+    const scope = [names, claim ? 'keys' : []].flat()
+    const transaction = this.#connection.transaction(scope, mode, { durability: 'strict' })
+    if (claim === undefined) return transaction
+    const request = transaction.objectStore('keys').get(holderEntry)
+    request.onsuccess = () => {
+      if (request.result === claim.mark) return
+      claim.deposed()
+      transaction.abort()
+    }
+    return transaction
+  }
+
+  /** Makes the writes of all earlier claimants fail. On a full disk, where no tab can write, it only reads. */
+  async claim(deposed: () => void): Promise<void> {
+    const own = crypto.randomUUID()
+    const mark = await change(this, 'keys', (table) => table.put(own, holderEntry)).then(
+      () => own,
+      () => read<unknown>(this, 'keys', (table) => table.get(holderEntry)),
+    )
+    this.#claim = { mark, deposed }
   }
 
   /**

@@ -5,10 +5,10 @@ import { memoryStore, systemClock } from '@myelin/base/system'
 import type { Fabric } from '@myelin/fabric'
 import { type ProvidedAgentKeys, TrustStore } from '@myelin/identity'
 import { type MailStore, MemoryMailStore, readMailsKeptMax } from '@myelin/mail'
-import { BrowserError } from '../errors.ts'
 import { openAgentKeys } from './agent-keys.ts'
 import { type HomeDatabase, openDatabase } from './database.ts'
 import { databaseStore } from './database-store.ts'
+import { lockHome } from './locks.ts'
 import { openMailJournal } from './mail-journal.ts'
 import type { Records } from './records.ts'
 
@@ -32,17 +32,26 @@ export interface HomeParts {
   readonly logger: Logger
 }
 
-/** How long the tab that had the home before may take to end, in ms. */
-const lockMsMax = 2000
-
-/** Opens a home by its name. Without a name, nothing lasts longer than the page. */
+/** Opens a home that no other tab may have. Without a name, nothing lasts longer than the page. */
 export async function openHome(name: string | undefined, parts: HomeParts): Promise<Home> {
   if (name === undefined) return await homeOver(undefined, parts, () => {})
-  const databaseName = `myelin ${name}`
-  const release = await lockHome(name, databaseName)
+  return await openStoredHome(name, parts, { release: await lockHome(name, 'exclusive') })
+}
+
+/** Opens a home for the tab that holds it. Once another tab has opened it, writes fail and call `deposed`. */
+export function openSharedHome(name: string, parts: HomeParts, deposed: () => void): Promise<Home> {
+  return openStoredHome(name, parts, { release: () => {}, deposed })
+}
+
+async function openStoredHome(
+  name: string,
+  parts: HomeParts,
+  { release, deposed }: { release(): void; deposed?(): void },
+): Promise<Home> {
   let database: HomeDatabase | undefined
   try {
-    database = await openDatabase(databaseName)
+    database = await openDatabase(`myelin ${name}`)
+    if (deposed !== undefined) await database.claim(deposed)
     return await homeOver(database, parts, release)
   } catch (error) {
     database?.close()
@@ -77,20 +86,4 @@ async function homeOver(
       }
     },
   }
-}
-
-/** Two tabs with one identity would take each other's mail. Returns what gives the home back. */
-function lockHome(name: string, lock: string): Promise<() => void> {
-  const { promise, resolve, reject } = Promise.withResolvers<() => void>()
-  const signal = AbortSignal.timeout(lockMsMax)
-  const held = navigator.locks.request(
-    lock,
-    { signal },
-    () => new Promise<void>((release) => resolve(release)),
-  )
-  held.catch((cause) => {
-    const message = `the home "${name}" is open in another tab; close that tab, or give this agent another home`
-    reject(new BrowserError('BROWSER_HOME', message, { cause, kind: 'usage' }))
-  })
-  return promise
 }
