@@ -18,7 +18,7 @@ test('a page reads its job through a lost connection and a reload, and no other 
     await gate.promise
     yield 'two'
     const name = await job.receive('name', { question: 'Who?', from: [job.submitter] })
-    return `${job.input} ${name.value}`.toUpperCase()
+    return `${job.input} ${name?.value}`.toUpperCase()
   })
   const first = await openPage({ home: 'jobs', features: [jobs] })
   await assert.rejects(first.jobs.list(), { code: 'JOB_INPUT', message: /join or visit/ })
