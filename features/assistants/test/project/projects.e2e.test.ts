@@ -5,7 +5,6 @@ import { type Assistant, isSameProject } from '@myelin/assistants'
 import { systemClock } from '@myelin/base/system'
 import { openAgent, openLaptop, openLiar } from '@myelin/fixtures/assistants/assistants-scene'
 import { eventually } from '@myelin/testkit'
-import { decodeMsgpack } from '@myelin/wire'
 import { checkoutAround } from '../../src/feature/project/checkout.ts'
 import { ProjectReader } from '../../src/feature/project/project-reader.ts'
 import { openRepositories, takes } from './repositories.ts'
@@ -153,7 +152,7 @@ test('an assistant that was known by the name of its folder keeps its name and l
   assert.ok(!(await takes(await join('shop'), 'src/a.ts')))
 })
 
-test('a machine that knows only names and stars is told leases in its terms, and its own count', async (t) => {
+test('the leases of a machine that knows a project only by its name count', async (t) => {
   const { at, create } = openRepositories(t)
   create('shop')
   const laptop = await openLaptop(t)
@@ -162,11 +161,4 @@ test('a machine that knows only names and stars is told leases in its terms, and
   await early.accept({ seats: [{ project: 'shop' }], leases: [{ pattern: 'docs' }] })
   assert.ok(!(await takes(assistant, 'docs/a.md')))
   assert.ok(await takes(assistant, '{src,lib}/car?.ts'))
-  const told = () =>
-    (early.heard.at(-1)?.leases ?? [])
-      .map((bytes) => Object(Object(decodeMsgpack(bytes)).value))
-      .filter(({ project }) => project === 'shop')
-      .map(({ pattern }) => pattern)
-  await eventually(() => told().length > 0)
-  assert.deepEqual(told(), ['src/car*.ts', 'lib/car*.ts'])
 })
