@@ -63,7 +63,9 @@ export const gate: readonly string[] = Object.entries({
     ...['anycast.e2e', 'backup.e2e', 'cli.e2e', 'command', 'help', 'jobs.e2e', 'mailbox.e2e'],
     ...['request.e2e', 'running.e2e', 'secrets.e2e', 'topics.e2e'],
   ],
-  'runtime/browser/test': ['bundle-size'],
+  'runtime/ai-sdk/test': ['chat.e2e'],
+  'runtime/browser/test': ['bundle-size', 'tabs.e2e'],
+  'sdks/c/test': ['agent-script'],
   'features/cluster/test/agents': [
     ...['cluster-changes', 'cluster-disks.e2e', 'cluster-homes.e2e', 'cluster-identity'],
     ...['cluster-liars', 'cluster-life', 'cluster-lock', 'cluster-members', 'cluster-return'],

@@ -1,6 +1,7 @@
 // Carries out the operations that features declare for the door.
 
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { sleep } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
 import type { ChannelOperation, DoorMessage, ReaderOperation } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import { programGone } from '../protocol/door-faults.ts'
@@ -42,7 +43,7 @@ async function read(
     else feedReader(frame.id, credit, { ...permitted, next, [Symbol.dispose]: close }, parts)
   })
   // With credit, the first read has begun. If that fails at once, its `fail` has to come before the answer.
-  if (credit > 0) await nextTurn()
+  if (credit > 0) await sleep(systemClock, 0)
 }
 
 /** Gives the program messages one after the other. Each is kept until it is answered. */
