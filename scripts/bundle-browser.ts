@@ -71,11 +71,12 @@ export async function bundleBrowser(file: string, entry?: string): Promise<Brows
   const { output } = await build.generate({
     ...pageOutput,
     entryFileNames: '[name].mjs',
-    // People copy what groups and vaults share by its name, so that must not follow a source file's.
-    chunkFileNames: ({ moduleIds }) =>
-      moduleIds.some((path) => /browser.src.features/.test(path))
-        ? 'browser-shared.mjs'
-        : 'page-[name].mjs',
+    // People copy the files that begin with "browser", and the guide names them.
+    chunkFileNames: ({ moduleIds }) => {
+      if (moduleIds.some((path) => /browser.src.features/.test(path))) return 'browser-shared.mjs'
+      const isMigration = moduleIds.some((path) => /src.migrations/.test(path))
+      return isMigration ? 'browser-migrations.mjs' : 'page-[name].mjs'
+    },
     codeSplitting: {
       groups: [{ name: 'browser', test: (path) => plain.has(path) || messagePack.test(path) }],
     },
