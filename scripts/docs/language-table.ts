@@ -16,6 +16,9 @@ const generalCommands = /^(?:call|follow|part|stop)\b/
 /** The cases have no steps; these packages have tests of their own for them. */
 const withSteps: readonly Language[] = ['Python']
 
+/** What the members of a page's agent do not show. */
+const inPages: Readonly<Record<string, string>> = { Jobs: 'submits only', Reconnecting: 'yes' }
+
 const passes = (language: Language, title: string): boolean =>
   sectionsOf(language).some((passed) => passed.title === title)
 
@@ -35,7 +38,7 @@ export function languageTable(root: string): string {
       section.title,
       'yes',
       ...languages.map((language) => cellOf(language, section)),
-      browser.includes(` readonly ${section.member}: `) ? 'yes' : 'no',
+      inPages[section.title] ?? (browser.includes(` readonly ${section.member}: `) ? 'yes' : 'no'),
     ])
   const steps = languages.map((language) => (withSteps.includes(language) ? 'yes' : 'no'))
   rows.push(['Steps of workflows', 'yes', ...steps, 'no'])
