@@ -59,7 +59,7 @@ export function requireApart(features: readonly AnyFeature[]): void {
     const { name, stores = [] } = feature
     // Nothing here could tell whether the pattern of another feature covers the agent's own files.
     const plain = (path: string) => (isBuiltIn(feature) ? path.replace('*', '0') : path)
-    const wrong = stores.find(({ path }) => !pathPattern.test(plain(path)) || ownStores.test(path))
+    const wrong = stores.find(({ path }) => !pathPattern.test(plain(path)) || isTaken(path))
     if (wrong !== undefined)
       throw featureFault(
         `the feature "${name}" cannot have the store "${wrong.path}"; name a file or folder of its own in the home`,
@@ -98,4 +98,9 @@ function inOrder(features: readonly AnyFeature[]): readonly AnyFeature[] {
   }
   for (const feature of features) add(feature, [])
   return [...ordered]
+}
+
+/** The key of the door is no store: it is made anew when it is missing or cut short. */
+function isTaken(path: string): boolean {
+  return ownStores.test(path) || path.toLowerCase() === 'door.key'
 }
