@@ -17,7 +17,6 @@ function App() {
       {messages.map(({ id, role, parts }) => (
         <article key={id} className={role}>
           {parts.map((part, at) => (
-            // biome-ignore lint/suspicious/noArrayIndexKey: parts have no ids
             <Part key={at} part={part} />
           ))}
         </article>

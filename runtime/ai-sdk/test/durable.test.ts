@@ -71,7 +71,7 @@ test('generations side by side, and those of an agent with prepareCall, keep the
   const runs: unknown[] = []
   const job = await submitted(t, async (job) => {
     const agent = new ToolLoopAgent(
-      durable(job, { model, prepareCall: (call: object) => ({ ...call, model }) }),
+      durable(job, { model, prepareCall: (call) => ({ ...call, model }) }),
     )
     const results = await Promise.all([
       generateText(durable(job, { model, prompt: 'a' })),

@@ -2,6 +2,7 @@
 // connection of an open page at any time, as Safari does in the background, and then it is opened again.
 
 import { BrowserError } from '../errors.ts'
+import { randomId } from '../random-id.ts'
 
 const version = 1
 /** The entry of `keys` that tells which tab may write. */
@@ -50,7 +51,7 @@ export class HomeDatabase {
 
   /** Makes the writes of all earlier claimants fail. On a full disk, where no tab can write, it only reads. */
   async claim(deposed: () => void): Promise<void> {
-    const own = crypto.randomUUID()
+    const own = randomId()
     const mark = await change(this, 'keys', (table) => table.put(own, holderEntry)).then(
       () => own,
       () => read<unknown>(this, 'keys', (table) => table.get(holderEntry)),

@@ -7,6 +7,7 @@ import type { CloseOptions } from '@myelin/fabric'
 import type { Drain } from '@myelin/mail/reading'
 import type { MessageTypes } from '@myelin/wire'
 import { holderGone } from '../errors.ts'
+import { randomId } from '../random-id.ts'
 import type { Hub } from './hub.ts'
 import type { HurriedClock } from './hurried-clock.ts'
 import { handlersGraceMs, silentTicksMax, tickMs } from './limits.ts'
@@ -90,7 +91,7 @@ export class Election {
     const options = steal ? { steal } : { signal: this.#candidacy.signal }
     const hold = (): Promise<void> | undefined => {
       if (this.#isResigned || end.signal.aborted) return undefined
-      this.#held = this.#hold({ id: crypto.randomUUID(), end, isStolen: steal })
+      this.#held = this.#hold({ id: randomId(), end, isStolen: steal })
       return this.#held
     }
     navigator.locks
@@ -166,7 +167,7 @@ export class Election {
 
   async #follow(holder: string): Promise<void> {
     const { seat, presence, clock } = this.#parts
-    const id = crypto.randomUUID()
+    const id = randomId()
     const present = presence.hold(id)
     let isAttached = false
     let snapshot: Snapshot
@@ -190,7 +191,7 @@ export class Election {
 
   #tick(): void {
     this.#timer = this.#parts.clock.setTimer(tickMs, () => this.#tick())
-    if (this.#holding !== undefined) return this.#holding.term?.tick()
+    if (this.#holding !== undefined) return void this.#holding.term?.tick()
     const isAlive = this.#following?.link.tick()
     if (isAlive) return
     // The holder gets one more tick to answer, because it may only have missed the link.

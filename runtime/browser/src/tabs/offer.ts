@@ -98,8 +98,20 @@ export function offerOf(holder: Required<Holder>, whenMailIsBack: () => Promise<
   const { id, name, publicKey, sign, peersNamed, hears, connect, disconnect, join } = holder
   const { ping, flush, learn, ack, lend, trust, fabric } = holder
   return {
-    ...{ id, name, publicKey, sign, peersNamed, hears, connect, disconnect, join },
-    ...{ ping, flush, learn, ack, lend },
+    id,
+    name,
+    publicKey,
+    sign,
+    peersNamed,
+    hears,
+    connect,
+    disconnect,
+    join,
+    ping,
+    flush,
+    learn,
+    ack,
+    lend,
     ...offerSends(holder, fabric.types),
     ...offerReceives(holder, fabric.types, whenMailIsBack),
     ...offerStreams(holder),

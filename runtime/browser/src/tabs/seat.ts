@@ -6,7 +6,7 @@ import { exceptionFields } from '@myelin/base/exceptions'
 import type { AgentId } from '@myelin/identity'
 import type { Holder } from './holder.ts'
 
-type Register = (holder: Holder) => Disposable | void
+type Register = (holder: Holder) => Disposable | undefined
 type Prepare = (holder: Holder) => Promise<unknown>
 
 interface Attachment {
@@ -20,7 +20,7 @@ export class Seat {
   readonly #logger: Logger
   readonly #closed = new AbortController()
   readonly closeSignal: AbortSignal = this.#closed.signal
-  readonly #registered = new Map<Register, Disposable | void>()
+  readonly #registered = new Map<Register, Disposable | undefined>()
   readonly #preparations: Prepare[] = []
   readonly #waiting = new Set<() => void>()
   #last: Attachment | undefined
@@ -98,7 +98,10 @@ export class Seat {
     for (;;) {
       let used: Holder | undefined
       try {
-        return await this.use((holder) => call((used = holder)), options)
+        return await this.use((holder) => {
+          used = holder
+          return call(holder)
+        }, options)
       } catch (error) {
         if (!used?.ended.aborted || this.closeSignal.aborted) throw error
       }

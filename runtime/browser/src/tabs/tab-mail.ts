@@ -5,6 +5,7 @@ import type { Clock } from '@myelin/base'
 import type { HandlerInput } from '@myelin/fabric'
 import type { MailOptions, ReaderOptions, TakenMail } from '@myelin/mail'
 import { type Drain, type MessageReader, messageEnds, Reader } from '@myelin/mail/reading'
+import { randomId } from '../random-id.ts'
 import type { Holder, Inbox } from './holder.ts'
 import { runToEnd } from './linked-holder.ts'
 import type { Seat } from './seat.ts'
@@ -17,7 +18,7 @@ export interface TabMailParts {
 
 export function mailSender(seat: Seat): Holder['sendMail'] {
   return (to, type, payload, given?: MailOptions) => {
-    const key = given?.idempotencyKey ?? (seat.current?.fabric ? undefined : crypto.randomUUID())
+    const key = given?.idempotencyKey ?? (seat.current?.fabric ? undefined : randomId())
     const options = key === undefined ? given : { ...given, idempotencyKey: key }
     const send = (holder: Holder): Promise<unknown> => holder.sendMail(to, type, payload, options)
     return key === undefined ? seat.use(send, options) : seat.repeat(send, options)
@@ -91,7 +92,9 @@ export function openInbox(
       return { [Symbol.dispose]: () => void watchers.delete(watcher) }
     },
     isOver: () => seat.closeSignal.aborted,
-    catchUp: async () => void (mayHaveMail = true),
+    catchUp: async () => {
+      mayHaveMail = true
+    },
     close,
   })
 }

@@ -45,7 +45,7 @@ export function tabMembers(parts: TabMembersParts): PageMembers {
   types.register = (type) => {
     register(type)
     const { encode: _, decode: __, resource, ...facts } = type
-    seat.keep((holder) => holder.lend({ ...facts, hasResource: resource !== undefined }))
+    seat.keep((holder) => void holder.lend({ ...facts, hasResource: resource !== undefined }))
   }
   return {
     ...(tabMessaging(parts) as Pick<PageMembers, keyof Messaging>),
