@@ -2,6 +2,7 @@
 // conversation, and the others are deleted. Its labels say whose it is.
 
 import { once } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
 import { Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import { Job, JobError, type JobStatus } from '@myelin/jobs'
@@ -29,6 +30,8 @@ export interface Turn {
 const pageLength = 1000
 const titleLength = 60
 const runningMax = 8
+/** After a token, those of this time are sent together, in ms. Each message costs a write, and a render of the page. */
+const tokenPauseMs = 50
 /** How long a stop waits until the answer so far is stored, in ms. */
 const flushMsMax = 500
 
@@ -127,6 +130,7 @@ export class Turns {
         const chunks = answer.chunks.slice(count)
         ;[fence, count] = [answer.fence, answer.chunks.length]
         yield { kind: 'chunks', chunks, cursor: [fence, count] }
+        if (!hasEnded && chunks.some((chunk) => 'delta' in chunk)) await setTimeout(tokenPauseMs)
       } else if (hasEnded) break
       else await new Promise<void>((resolve) => (wake = resolve))
     }
