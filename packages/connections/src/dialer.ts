@@ -41,7 +41,7 @@ export interface ConnectOptions {
 }
 
 /** Gives the token for one attempt to connect. */
-export type TokenSource = (signal: AbortSignal) => Promise<Uint8Array>
+export type TokenSource = (signal: AbortSignal) => Promise<Uint8Array | undefined>
 
 export interface LinkOptions extends ConnectOptions {
   /** The message that causes the attempt, if it may leave with the first packet. */

@@ -135,7 +135,10 @@ export class FabricPeers {
   }
 
   /** Each later attempt to connect to the peer shows a token from `source`. @internal */
-  dialWithTokens(peer: AgentId, source: (signal: AbortSignal) => Promise<Uint8Array>): void {
+  dialWithTokens(
+    peer: AgentId,
+    source: (signal: AbortSignal) => Promise<Uint8Array | undefined>,
+  ): void {
     this.#parts.connections.tokenSources.set(peer, source)
   }
 

@@ -115,8 +115,7 @@ export async function openParts(
   const home = await openHome(options.home, { random, logger })
   ends.push(() => home.close())
   const { keys, trust } = home
-  for (const { agent, roles } of options.trust ?? [])
-    await trust.add({ agent, ...rolesOr(roles, trust.get(agent)), addedMs: clock.wallMs() })
+  await addTrust(trust, options.trust, clock)
   const record = await OwnRecord.open({ keys, name, clock })
   ends.push(() => record[Symbol.dispose]())
   const log = new SecurityLog(clock, logger)

@@ -48,7 +48,7 @@ export async function visit(
       const waitMs = Math.max((expiresMs - clock.wallMs()) / 2, renewalMs.min)
       await sleep(clock, Math.min(waitMs, renewalMs.max), closing)
       // If this fails until the visit ends, the next connection asks for a token, and reports why there is none.
-      if (fabric.isConnected(issuer))
+      if (fabric.isConnected(issuer) && latestLogin(parts, issuer) === nextSecret)
         await nextSecret(closing)
           .then((secret) => fabric.showAccessToken(issuer, secret))
           .catch(() => {})
@@ -80,22 +80,23 @@ export async function callLogin(login: Login, signal: AbortSignal): Promise<Resp
     : fetch(login, { method: 'POST', signal }))
 }
 
-/** A new connection uses the login of the latest visit that lasts. */
+/** A renewal and a new connection use the login of the latest visit that lasts. */
 function addLogin(
-  { fabric, logins }: VisitingParts,
+  parts: VisitingParts,
   site: AgentId,
   source: SecretSource,
   closing: AbortSignal,
 ): void {
+  const { fabric, logins } = parts
   closing.throwIfAborted()
   const sources = (logins.get(site) ?? new Set<SecretSource>()).add(source)
   logins.set(site, sources)
   closing.addEventListener('abort', () => sources.delete(source))
-  fabric.dialWithTokens(site, async (signal) => {
-    const latest = [...sources].at(-1)
-    if (latest === undefined) throw unusable('the tab that has visited this site is closed')
-    return await latest(signal)
-  })
+  fabric.dialWithTokens(site, async (signal) => await latestLogin(parts, site)?.(signal))
+}
+
+function latestLogin({ logins }: VisitingParts, site: AgentId): SecretSource | undefined {
+  return [...(logins.get(site) ?? [])].at(-1)
 }
 
 async function fetchToken(

@@ -6,17 +6,20 @@ import type { Fabric } from '@myelin/fabric'
 
 /** A tick that is late by as much again shows that the page has not run. */
 const tickMs = 2000
-/** How long a peer may stay silent after that, in ms. */
-const answerMs = 3000
+/** How long a peer may stay silent after that. Pauses count, and not time, because a busy page reads no socket. */
+const silence = { pauses: 3, pauseMs: 1000 } as const
 const events = ['online', 'pageshow'] as const
 
 export function watchWakes(fabric: Fabric, clock: Clock): Disposable {
   let timer: Timer | undefined
+  const waitForAnswer = async (): Promise<void> => {
+    for (let count = 0; count < silence.pauses; count += 1) await sleep(clock, silence.pauseMs)
+  }
   const probe = (): void => {
     for (const session of fabric.sessionsByPeer().values()) {
       const { bytesReceived } = session.stats
       session.ping().catch(() => {})
-      void sleep(clock, answerMs).then(() => {
+      void waitForAnswer().then(() => {
         if (session.isOpen && session.stats.bytesReceived === bytesReceived)
           session.expel('SESSION_LOST', 'its peer is silent since this page has woken')
       })

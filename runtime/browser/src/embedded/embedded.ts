@@ -4,9 +4,8 @@ import { describeError } from '@myelin/base'
 import { Refusal, reply } from '@myelin/fabric'
 import { agentNameRule, readAgentName } from '@myelin/identity'
 import { jsonType } from '@myelin/wire'
-import { addTrust, assembleAgent, type Platform, type TrustedPeer } from '../assembly.ts'
+import { assembleAgent, type Platform } from '../assembly.ts'
 import type { createAgent } from '../create-agent.ts'
-import type { PageFeature } from '../page-feature.ts'
 import { hostError } from './errors.ts'
 import type { Host } from './host.ts'
 import { openHostHome } from './host-home.ts'
@@ -33,18 +32,12 @@ export function embeddedIn(host: Host): Embedded {
       const name = options?.name ?? 'app'
       if (typeof name !== 'string' || readAgentName(name) === undefined)
         throw hostError(`the name of the agent is invalid; use ${agentNameRule}`)
-      const features = [trusting(options?.trust), ...(options?.features ?? [])]
-      // The first feature adds no members, so the agent has those of the given ones.
-      return (await assembleAgent({ ...options, name, trust: [], features }, platform)) as never
+      return await assembleAgent({ ...options, name }, platform)
     },
     Refusal,
     reply,
     jsonType,
   }
-}
-
-function trusting(trusted: readonly TrustedPeer[] | undefined): PageFeature {
-  return ({ home, clock }) => addTrust(home.trust, trusted, clock).then(() => ({}))
 }
 
 function requireFunctions(host: Host): void {

@@ -18,7 +18,7 @@ export async function lockHome(name: string, mode: LockMode): Promise<() => void
   try {
     return await holdLock(`myelin ${name}`, { mode, signal: AbortSignal.timeout(lockMsMax) })
   } catch (cause) {
-    const message = `the home "${name}" is open in another tab, and tabs cannot share an agent with groups or vaults; close that tab, or give this agent another home`
+    const message = `the home "${name}" is open in another tab, and tabs cannot share an agent with groups or vaults, or with Myelin 0.4.0; close that tab, or give this agent another home`
     throw new BrowserError('BROWSER_HOME', message, { cause, kind: 'usage' })
   }
 }

@@ -1,7 +1,7 @@
 // The agent in the tab that holds its home, which gives each tab a `Holder`. A message goes to one of the tabs
 // that handle its type, and a publication to all that subscribe.
 
-import { withDeadline } from '@myelin/base'
+import { sleep, withDeadline } from '@myelin/base'
 import { type CloseOptions, type HandlerInput, mailOf } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { MessageTypes } from '@myelin/wire'
@@ -11,10 +11,12 @@ import type { PageClock } from '../page-clock.ts'
 import type { End, PageParts } from '../page-feature.ts'
 import type { Holder } from './holder.ts'
 import { lendType, withLentTypes } from './lent-types.ts'
-import { mailGraceMs } from './limits.ts'
+import { handlersGraceMs, mailGraceMs } from './limits.ts'
 import type { Presence } from './presence.ts'
 
 export interface HubParts {
+  /** Whether this tab has followed another holder. */
+  readonly isTakeover: boolean
   readonly options: AgentOptions
   readonly platform: Platform
   readonly clock: PageClock
@@ -45,7 +47,14 @@ export class Hub {
     }
   }
 
-  static async open({ options, platform, clock, types, presence }: HubParts): Promise<Hub> {
+  static async open({
+    options,
+    platform,
+    clock,
+    types,
+    presence,
+    isTakeover,
+  }: HubParts): Promise<Hub> {
     const ends: End[] = []
     const close = (closing?: CloseOptions): Promise<void> => closeAll(ends, closing)
     try {
@@ -55,7 +64,8 @@ export class Hub {
         ownMembers({ ...platform, ...parts, ...parts.home, close }),
         presence,
       )
-      if (parts.fabric.mailbox.stats.unread.messages > 0) hub.#holdMail(await presence.links())
+      if (parts.fabric.mailbox.stats.unread.messages > 0)
+        hub.#holdMail(await presence.links(), isTakeover)
       await parts.kept.rejoin()
       return hub
     } catch (error) {
@@ -125,18 +135,21 @@ export class Hub {
     return this.#members.close(options)
   }
 
-  /** A tab may still handle mail of the holder before, and then acknowledges it here. */
-  #holdMail(links: readonly string[]): void {
-    if (links.length === 0) return
+  /** A tab may still handle mail of the holder before, and then acknowledges it here. Or it has yet to add
+   * its handler again, whose mail a reader of this tab would take. */
+  #holdMail(links: readonly string[], isTakeover: boolean): void {
+    if (links.length === 0 && !isTakeover) return
     const { mailbox } = this.#parts.fabric
     const none = (): boolean => false
     this.#isMailHeld = true
     mailbox.usualSenders = () => none
-    void this.whenMailIsBack(links).then(() => {
-      this.#isMailHeld = false
-      mailbox.usualSenders = undefined
-      mailbox.handlersChanged()
-    })
+    void Promise.all([this.whenMailIsBack(links), sleep(this.#parts.clock, handlersGraceMs)]).then(
+      () => {
+        this.#isMailHeld = false
+        mailbox.usualSenders = undefined
+        mailbox.handlersChanged()
+      },
+    )
   }
 }
 

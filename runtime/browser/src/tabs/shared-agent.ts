@@ -87,6 +87,7 @@ function openHub(
   const trust = before === undefined ? options.trust : undefined
   return Hub.open({
     ...tab,
+    isTakeover: before !== undefined,
     options: { ...options, trust },
     platform: { ...platform, openHome, transport },
   })

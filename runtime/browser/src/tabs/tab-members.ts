@@ -235,16 +235,24 @@ function tabSessions(seat: Seat): AgentSessions {
   }
 }
 
+/** The latest login of each tab at each site. */
+const loginsOfTabs = new WeakMap<Seat, Map<AgentId, Login>>()
+
 /** Nothing of a visit is stored, so each later holder visits anew. */
 async function visit({ seat, clock }: TabMembersParts, login: Login): Promise<AgentId> {
   const site = await seat.repeat((holder) => holder.visit(login))
+  const logins = loginsOfTabs.get(seat) ?? new Map<AgentId, Login>()
+  const isKnown = logins.has(site)
+  loginsOfTabs.set(seat, logins.set(site, login))
+  if (isKnown) return site
+  const visitAt = (holder: Holder): Promise<AgentId> => holder.visit(logins.get(site) ?? login)
   const again = async (holder: Holder): Promise<void> => {
     for (let round = 1; ; round += 1) {
       await sleep(clock, backoffBoundMs(round, visitPauses), holder.ended)
-      if (await holder.visit(login).catch(() => {})) return
+      if (await visitAt(holder).catch(() => {})) return
     }
   }
-  seat.prepareWith((holder) => holder.visit(login).catch(() => void again(holder).catch(() => {})))
+  seat.prepareWith((holder) => visitAt(holder).catch(() => void again(holder).catch(() => {})))
   return site
 }
 
