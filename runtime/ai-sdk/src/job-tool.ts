@@ -9,7 +9,7 @@ import { type FlexibleSchema, jsonSchema, type Tool, tool } from 'ai'
 import type { CallOptions } from './steps/tool-steps.ts'
 
 export interface JobToolOptions
-  extends Pick<SubmitOptions, 'at' | 'attempts' | 'priority' | 'timeLimitMs'> {
+  extends Pick<SubmitOptions, 'at' | 'attempts' | 'labels' | 'priority' | 'timeLimitMs'> {
   /** Tells the model what the tool is for. */
   readonly description: string
 }
@@ -53,6 +53,7 @@ export function jobTool(agent: Submitter, queue: string | Contract, options: Job
     description: is.text,
     at: is.text,
     attempts: is.number,
+    labels: is.object,
     priority: is.number,
     timeLimitMs: is.number,
   })

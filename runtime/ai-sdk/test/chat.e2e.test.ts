@@ -120,7 +120,11 @@ test('a tool runs once after its approval, with the input that the server has', 
   const model = scriptedModel((count) =>
     count % 2 ? [{ call: 'pay', input: { euros: 5 } }] : ['done'],
   )
-  serveChat(site, { model, tools: { pay }, toolApproval: { pay: 'user-approval' } })
+  serveChat(
+    site,
+    { model, tools: { pay }, toolApproval: { pay: 'user-approval' } },
+    { admit: ({ messages }) => assert.equal(messages.at(-1)?.role, 'user') },
+  )
   const first = await openTab(t, site, 'ada')
   await first.chat.sendMessage({ text: 'pay' })
   const second = await openTab(t, site, 'ada')

@@ -1,7 +1,7 @@
 // How a page enters as the logged-in user of its site. The site gives a token for each connection, and the
 // page shows a later one before that has expired. Neither side stores anything.
 
-import { sleep } from '@myelin/base'
+import { type Clock, hasReason, sleep } from '@myelin/base'
 import { type AgentId, issuerEntry, type JoinToken } from '@myelin/identity'
 import { BrowserError } from './errors.ts'
 import { type JoiningParts, readToken, unusable } from './joining.ts'
@@ -45,13 +45,16 @@ export async function visit(
     secretOf(await fetchToken(parts, login, signal))
   const renew = async (): Promise<never> => {
     for (;;) {
-      const waitMs = Math.max((expiresMs - clock.wallMs()) / 2, renewalMs.min)
-      await sleep(clock, Math.min(waitMs, renewalMs.max), closing)
-      // If this fails until the visit ends, the next connection asks for a token, and reports why there is none.
-      if (fabric.isConnected(issuer) && latestLogin(parts, issuer) === nextSecret)
-        await nextSecret(closing)
-          .then((secret) => fabric.showAccessToken(issuer, secret))
-          .catch(() => {})
+      await sleep(clock, renewalMs.min, closing)
+      const waitMs = Math.min((expiresMs - clock.wallMs()) / 2, renewalMs.max) - renewalMs.min
+      await sleepUntilFocus(clock, Math.max(waitMs, 0), closing)
+      if (!fabric.isConnected(issuer) || latestLogin(parts, issuer) !== nextSecret) continue
+      try {
+        await fabric.showAccessToken(issuer, await nextSecret(closing))
+      } catch (error) {
+        // After any other error, the next round or the next connection asks again.
+        if (hasReason(error, 'logged_out')) await fabric.disconnect(issuer)
+      }
     }
   }
   if (trust.get(issuer) === undefined)
@@ -72,6 +75,16 @@ export async function visit(
   renew().catch(() => {})
   await fabric.whenReady(issuer, closing)
   return issuer
+}
+
+/** A user who comes back to a page may have logged out, or in as another, in a different tab. */
+async function sleepUntilFocus(clock: Clock, waitMs: number, closing: AbortSignal): Promise<void> {
+  const focused = new AbortController()
+  const wake = (): void => focused.abort()
+  globalThis.addEventListener?.('focus', wake)
+  await sleep(clock, waitMs, AbortSignal.any([closing, focused.signal])).catch(() => {})
+  globalThis.removeEventListener?.('focus', wake)
+  closing.throwIfAborted()
 }
 
 export async function callLogin(login: Login, signal: AbortSignal): Promise<Response> {

@@ -96,7 +96,12 @@ test(
       logins += 1
       const headers = { date: new Date().toUTCString() }
       await route.fulfill(
-        user ? { headers, body: await agent.invite({ user, lifetimeMs: 4000 }) } : { status: 401 },
+        user
+          ? {
+              headers,
+              body: await agent.invite({ user, lifetimeMs: user === 'ada' ? 4000 : 3_600_000 }),
+            }
+          : { status: 401 },
       )
     })
     const visit = `window.agent = await myelin.createAgent(); window.at = await agent.visit('/login')`
@@ -110,6 +115,7 @@ test(
     user = 'ben'
     await eventually(async () => (await who()) === 'ben')
     user = undefined
+    await inPage(page, {}, "setInterval(() => dispatchEvent(new Event('focus')), 100)")
     await eventually(() => agent.peers().length === 0)
     assert.equal(await who(), undefined)
   },

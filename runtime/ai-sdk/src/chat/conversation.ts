@@ -46,7 +46,7 @@ export class Conversation {
       if (messages === undefined) return
       const context = { ...caller, chat: this.#chat, messages, body: change.body }
       await this.#turns.requireRoom(this.#owner)
-      await admit?.(context)
+      if (change.kind !== 'continue') await admit?.(context)
       const submitting = this.#turns.submit(this.#owner, (turn?.number ?? 0) + 1, context)
       this.#replace(await submitting.catch(refuseIfTooLarge))
       // The next change repeats a deletion that fails.

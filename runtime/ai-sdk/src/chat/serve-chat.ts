@@ -23,7 +23,7 @@ import { answerTurn, type ChatContext, type SettingsSource } from './turn-handle
 import { chatQueue, type Owner, Turns } from './turns.ts'
 
 export interface ChatOptions {
-  /** Called once before a turn is stored. If it throws a `Refusal`, nothing is stored, and the page shows its text. */
+  /** Called once for each new, edited or regenerated message, before it is stored. If it throws a `Refusal`, nothing is stored, and the page shows its text. */
   readonly admit?: ((context: ChatContext) => unknown) | undefined
   /** How many answers are written at once; 256 by default. */
   readonly concurrency?: number | undefined
@@ -86,7 +86,7 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
   const service = new ChatService(new Turns(agent, answers, keepMs), closing)
   registerChatType(agent.types)
   const handler = agent.handle(chatType, (message) =>
-    service.answer(message, { admit, from: message.from, user: agent.userOf(message.from) }),
+    service.answer(message, agent.userOf(message.from), admit),
   )
   const worker = agent.jobs.work<ChatContext>(
     chatQueue,
@@ -116,9 +116,9 @@ class ChatService {
     this.#closing = closing
   }
 
-  answer(message: HandlerInput, caller: Caller): unknown {
-    const { payload } = message
-    const { user, from } = caller
+  answer(message: HandlerInput, user: string | undefined, admit: Caller['admit']): unknown {
+    const { payload, from } = message
+    const caller = { admit, from, user: user ?? `peer:${from}` }
     if (!requestForm.accepts(payload))
       throw new Refusal(
         `this is no request of a chat, whose id is one line of 1 to ${chatBytesMax} bytes`,

@@ -20,8 +20,8 @@ import { answerOf, joined, withoutOpenCalls } from './messages.ts'
 
 /** Whose turn it is. This is the input of the turn's job. */
 export interface ChatContext {
-  /** The id that the site has given to `invite`. Undefined for a peer that is no visitor. */
-  readonly user: string | undefined
+  /** The id that the site has given to `invite`. For a peer that is no visitor, it is `peer:` and its agent id. */
+  readonly user: string
   /** The agent of the page. */
   readonly from: AgentId
   /** The id of the conversation among those of its user. */
