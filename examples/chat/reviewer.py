@@ -4,12 +4,11 @@ import asyncio
 import sys
 from collections.abc import AsyncIterator
 
+import myelin
+from myelin.pydantic_ai import MyelinDurability
 from pydantic_ai import Agent
 from pydantic_ai.messages import ModelMessage
 from pydantic_ai.models.function import AgentInfo, FunctionModel
-
-import myelin
-from myelin.pydantic_ai import MyelinDurability
 
 
 async def stand_in(_messages: list[ModelMessage], _info: AgentInfo) -> AsyncIterator[str]:
