@@ -55,7 +55,10 @@ test(
       [foreign, /Only boss.* may answer/],
     ] as const) {
       await visit(page, `/jobs/job/${job.id}`)
-      const card = page.getByRole('article').filter({ hasText: job.queue })
+      const card = page
+        .getByRole('article')
+        .filter({ hasText: job.queue })
+        .filter({ hasText: question })
       assert.match((await card.textContent()) ?? '', says)
       assert.equal(await buttons.count(), 0)
     }
