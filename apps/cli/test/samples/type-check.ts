@@ -28,7 +28,8 @@ const compilerOptions = {
     ...Object.fromEntries([...entries].map(([name, types]) => [name, [join(root, types)]])),
     // The samples of contracts use Zod, which a program installs itself.
     zod: [join(root, 'node_modules/zod/index.d.ts')],
-    // The guide to chats has a page in React.
+    // The guide to chats uses the AI SDK, and has a page in React.
+    ai: [join(root, 'node_modules/ai/dist/index.d.ts')],
     '@ai-sdk/react': [join(root, 'node_modules/@ai-sdk/react/dist/index.d.ts')],
     // The guide to traces imports the program's own SDK.
     '@opentelemetry/*': [join(root, 'node_modules/@opentelemetry/*/build/src/index.d.ts')],
