@@ -209,6 +209,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
   const folder = join(import.meta.dirname, '../../../lab/bench')
   assert.deepEqual(benchNames(folder), [
     'agents',
+    'chat',
     'cluster-size',
     'consensus',
     'dark',
