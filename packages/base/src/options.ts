@@ -55,8 +55,8 @@ export const rolesRule: OptionRule = {
 /** A job or a message may be passed as options, to pass on its `signal` and its `trace`. */
 const handlerInputFields: ReadonlySet<string> = new Set(
   `ack attempt attempts checkpoint child createdMs cursor deadlineMs expiresMs fence from id input
-  isAwaited isStreamed kind payload priority queue receive refuse release retryAfter save signal
-  sentMs sleep step submitter timestampMs topic trace type`.split(/\s+/),
+  isAwaited isStreamed kind labels payload priority queue receive refuse release retryAfter save
+  signal sentMs sleep step submitter timestampMs topic trace type`.split(/\s+/),
 )
 
 const warned = new RecentMap<string, true>(warningsMax)
