@@ -4,6 +4,7 @@
 /** A name that `myelin install` takes. */
 export type PartName =
   | 'a2a'
+  | 'ai-sdk'
   | 'attestation'
   | 'cedar'
   | 'credentials'
@@ -23,6 +24,7 @@ export type PartName =
 /** For each package, an exact version or a range as in npm. */
 export const optionalParts: Readonly<Record<PartName, Readonly<Record<string, string>>>> = {
   a2a: { '@a2a-js/sdk': '^1.3.0' },
+  'ai-sdk': { ai: '^7.1.30' },
   attestation: { '@phala/dcap-qvl': '^0.7.4' },
   cedar: { '@cedar-policy/cedar-wasm': '^4.16.0' },
   credentials: { '@digitalbazaar/bbs-signatures': '^3.0.0' },
