@@ -72,10 +72,10 @@ test('optional packages are imported only where a bundler accepts that they are 
       .filter(([, text]) => new RegExp(pattern, 'm').test(text))
       .map(([path]) => path.replaceAll('\\', '/'))
   assert.deepEqual(importers(`(?<!typeof )\\bimport\\(\\s*${specifier}`), [])
-  // Only `withSdk` and the entry point for A2A lead to those that import its SDK.
+  // Only `withSdk` and the entry points for A2A and the AI SDK lead to those that import an SDK.
   const statically = importers(`^(?:import|export) (?!type )[^'=(]+ from ${specifier}`)
   assert.deepEqual(
-    statically.filter((path) => !path.startsWith('features/a2a/')),
+    statically.filter((path) => !/^(?:features\/a2a|runtime\/ai-sdk)\//.test(path)),
     [],
   )
 })
