@@ -90,8 +90,8 @@ export async function issueJoinToken(
   options: JoinTokenOptions = {},
 ): Promise<string> {
   checkOptions('invite', options, {
-    user: is.text,
     roles: rolesRule,
+    user: is.text,
     lifetimeMs: is.number,
     addresses: is.list,
     isSwarm: is.flag,
