@@ -123,11 +123,11 @@ export function tapSessions(
     around(session, 'post', (self, [type, bytes, options], post) =>
       post(type, pass(self, type, bytes), options),
     ),
-    around(session, 'request', (self, [type, bytes, options], request) =>
-      request(type, pass(self, type, bytes), options),
+    around(session, 'request', (self, [type, bytes, options, parts], request) =>
+      request(type, pass(self, type, bytes), options, parts),
     ),
-    around(session, 'reply', (self, [id, type, bytes, priority], reply) =>
-      reply(id, type, pass(self, type, bytes), priority),
+    around(session, 'reply', (self, [id, type, bytes, ...rest], reply) =>
+      reply(id, type, pass(self, type, bytes), ...rest),
     ),
   ]
 }
