@@ -13,6 +13,7 @@ import { type Generator, inTheEnd, type OpenSubject, type Subject, some } from '
 import { openAssistants } from './subjects/assistants.ts'
 import { openAttested } from './subjects/attested.ts'
 import { openBoundedMesh } from './subjects/bounded-mesh.ts'
+import { chatType, openChat } from './subjects/chat.ts'
 import { openCluster } from './subjects/cluster.ts'
 import { openDoor } from './subjects/door.ts'
 import { openFabric } from './subjects/fabric.ts'
@@ -51,6 +52,7 @@ const openers: readonly OpenSubject[] = [
   openStages,
   openTopics,
   openBoundedMesh,
+  openChat,
 ]
 
 const inputsOfTurn = 32
@@ -92,8 +94,9 @@ async function requireGenerators(targets: Targets, scene: Scene, all: () => Gene
   await eventually(() => missing().length === 0, { withinMs: 5000 }).catch(() => {})
   for (const target of missing())
     scene.find(`"${target}" has no generator in lab/fuzz/misbehaviour`)
-  // Clients for encrypted inference in other languages send its type through the door, and stages are programs too.
-  for (const type of types.filter((name) => name !== 'encrypted-inference' && name !== stageType))
+  // Clients for encrypted inference in other languages send its type through the door, and stages and chats are programs too.
+  const ofPrograms = ['encrypted-inference', stageType, chatType]
+  for (const type of types.filter((name) => !ofPrograms.includes(name)))
     if (!Object.hasOwn(builtInTypes, type) && !isFeatureType(scene.agent.types, type))
       scene.find(`programs can use "${type}", because no feature declares it`)
   for (const file of targets.unused) scene.find(`no subject uses the feature of ${file}`)
