@@ -87,7 +87,7 @@ test(
   inChromium,
   async (t) => {
     const agent = await openAgent(t, site)
-    agent.handle('json', ({ from }) => agent.userOf(from))
+    agent.handle('json', ({ from }) => agent.security.userOf(from))
     await using page = await openPage(browser, site)
     await inPage(page, {}, 'const { now } = Date; Date.now = () => now() + 3_600_000')
     let user: string | undefined

@@ -154,7 +154,7 @@ test('mail goes to another tab if its tab closes', async (t) => {
 test('a visit is shared, and a new holder makes it again', async (t) => {
   const desk = await openDesk(t)
   const gate = Promise.withResolvers<void>()
-  desk.handle('json', ({ from }) => gate.promise.then(() => desk.userOf(from)))
+  desk.handle('json', ({ from }) => gate.promise.then(() => desk.security.userOf(from)))
   const login = async () => new Response(await desk.invite({ user: 'ada' }))
   const open = () => pagesOf(t)({ home: 'visits' })
   const [first, second, third] = [await open(), await open(), await open()]

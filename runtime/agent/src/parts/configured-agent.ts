@@ -217,10 +217,6 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
     return issueJoinToken({ ...this.#state, fabric: this.fabric }, options)
   }
 
-  userOf(peer: AgentId): string | undefined {
-    return this.#state.access.visitors.of(peer)?.user
-  }
-
   join(token: string, options?: JoinOptions): Promise<AgentId> {
     return join({ ...this.#state, fabric: this.fabric }, token, options)
   }
@@ -355,6 +351,7 @@ export class ConfiguredAgent implements AgentCore, OwnMembers {
       postQuantumKey: this.#state.binding?.current().fingerprint,
       invitations: () => home.tokens.list(clock.wallMs()),
       withdraw: (invitation) => home.tokens.withdraw(invitation),
+      userOf: (peer) => access.visitors.of(peer)?.user,
       record: () => this.#state.record.current(),
       evidence: () =>
         signEvidence({

@@ -56,6 +56,8 @@ export interface AgentSecurity {
   invitations(): ReturnType<JoinTokenBook['list']>
   /** Makes a join token invalid, by its id or its text. Resolves with false if it is used or unknown. */
   withdraw(invitation: string): Promise<boolean>
+  /** The user for whom a peer visits, by its token of `invite({ user })`. Undefined for any other peer, and after the visit. */
+  userOf(peer: AgentId): string | undefined
   /** The signed peer record of the agent, with its addresses. */
   record(): PeerRecord
   /** What an auditor asks of the agent, signed by it (spec/compliance.md). */
@@ -143,8 +145,6 @@ export interface OwnMembers extends AsyncDisposable {
 
   /** Creates a token with which one other agent can join. */
   invite(options?: JoinTokenOptions): Promise<string>
-  /** The user for whom a peer visits, by its token of `invite({ user })`. Undefined for any other peer, and after the visit. */
-  userOf(peer: AgentId): string | undefined
   /** Joins the swarm of an agent that has issued a token. Throws `NODE_JOIN` for a token that cannot be used. */
   join(token: string, options?: JoinOptions): Promise<AgentId>
   /** Opens a session with a peer, if there is none. */

@@ -86,7 +86,7 @@ export function serveChat<Tools extends ToolSet = ToolSet>(
   const service = new ChatService(new Turns(agent, answers, keepMs), closing)
   registerChatType(agent.types)
   const handler = agent.handle(chatType, (message) =>
-    service.answer(message, agent.userOf(message.from), admit),
+    service.answer(message, agent.security.userOf(message.from), admit),
   )
   const worker = agent.jobs.work<ChatContext>(
     chatQueue,

@@ -12,7 +12,7 @@ import { type CreateAgentOptions, coreOf, createAgent, type NodeAgent } from '..
 async function openSite(t: TestContext, options: CreateAgentOptions = {}): Promise<NodeAgent> {
   const site = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'], ...options })
   t.after(() => site.close())
-  site.handle('json', ({ from }) => site.userOf(from) ?? 'nobody')
+  site.handle('json', ({ from }) => site.security.userOf(from) ?? 'nobody')
   return site
 }
 
@@ -50,7 +50,7 @@ test('a visit ends with its token, unless the page has shown a later one', async
   await brief.join(await site.invite(inviting))
   await eventually(() => site.peers().length === 1)
   await assert.rejects(whoIs(brief, site), { code: 'SESSION_NOT_TRUSTED' })
-  assert.deepEqual([site.userOf(brief.id), await whoIs(renewed, site)], [undefined, 'ada'])
+  assert.deepEqual([site.security.userOf(brief.id), await whoIs(renewed, site)], [undefined, 'ada'])
 })
 
 test('the token of another user ends what a page has begun, also if it has other trust', async (t) => {
@@ -64,7 +64,7 @@ test('the token of another user ends what a page has begun, also if it has other
   assert.ok(token.ok)
   await page.security.show(site.id, token.value.secret).catch(() => {})
   await eventually(() => ends.length === 1)
-  assert.equal(site.userOf(page.id), 'ben')
+  assert.equal(site.security.userOf(page.id), 'ben')
 })
 
 test('a request without a login gets no token', async (t) => {
