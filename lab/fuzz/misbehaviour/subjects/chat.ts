@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { utf8Encode } from '@myelin/base'
 import type { UIMessage } from 'ai'
+import { MockLanguageModelV4 } from 'ai/test'
 import { serveChat } from '../../../../runtime/ai-sdk/src/index.ts'
 import {
   type ChatEvent,
@@ -10,7 +11,6 @@ import {
   chatType,
   registerChatType,
 } from '../../../../runtime/ai-sdk/src/protocol.ts'
-import { scriptedModel, textsOf } from '../../../../runtime/ai-sdk/test/scene.ts'
 import type { Actor } from '../scene.ts'
 import { answerMs, inTheEnd, type OpenSubject, type Send } from '../subject.ts'
 
@@ -22,6 +22,24 @@ const chat = 'plans'
 function messagesOf(text: string): UIMessage[] {
   return [{ id: 'first', role: 'user', parts: [{ type: 'text', text }] }]
 }
+
+const model = new MockLanguageModelV4({
+  doStream: async () => ({
+    stream: ReadableStream.from([
+      { type: 'text-start', id: 'text' },
+      { type: 'text-delta', id: 'text', delta: 'noted' },
+      { type: 'text-end', id: 'text' },
+      {
+        type: 'finish',
+        finishReason: { unified: 'stop', raw: 'stop' },
+        usage: {
+          inputTokens: { total: 1, noCache: 1, cacheRead: 0, cacheWrite: 0 },
+          outputTokens: { total: 1, text: 1, reasoning: 0 },
+        },
+      },
+    ] as const),
+  }),
+})
 
 const messages = messagesOf('hello')
 const answer: UIMessage = { id: 'second', role: 'assistant', parts: [] }
@@ -37,7 +55,7 @@ const samples: readonly ChatRequest[] = [
 
 export const openChat: OpenSubject = async (scene) => {
   const { ben } = scene.cast
-  const serve = (agent: Actor) => void serveChat(agent, { model: scriptedModel(() => ['noted']) })
+  const serve = (agent: Actor) => void serveChat(agent, { model })
   scene.preparations.push(serve)
   serve(scene.agent)
   for (const agent of Object.values(scene.cast)) registerChatType(agent.types)
@@ -57,7 +75,10 @@ export const openChat: OpenSubject = async (scene) => {
     inTheEnd('the conversation', async () => {
       const snapshot = await firstEvent({ call: 'watch', chat })
       assert.ok(snapshot?.kind === 'snapshot')
-      assert.deepEqual(textsOf(snapshot), [secret, 'noted'])
+      const texts = snapshot.messages
+        .flatMap(({ parts }) => parts)
+        .flatMap((part) => (part.type === 'text' ? [part.text] : []))
+      assert.deepEqual(texts, [secret, 'noted'])
     })
   await check()
   // Only a streamed request reaches a conversation.
