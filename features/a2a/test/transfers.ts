@@ -18,6 +18,7 @@ export const transfers: Transfers = [
       const offer = {
         assistants: [],
         queues: [],
+        descriptions: [],
         peers: ['bob'],
         type: 'data',
         version: '1',
