@@ -52,8 +52,10 @@ test('no key gets into the image, and everything does that it is built from', ()
     },
   )
   assert.ok(built.length > 500)
-  for (const file of [...built, 'package.json', 'package-lock.json', 'tsconfig.base.json'])
-    assert.ok(isSent(file), file)
+  // The scripts that bundle the package read some of these.
+  const manifests = globSync('{layers,package,package-lock,tsconfig.base}.json', { cwd: root })
+  assert.equal(manifests.length, 4)
+  for (const file of [...built, ...manifests]) assert.ok(isSent(file), file)
 })
 
 test('the builder of the image packs the same manual as a clone', () => {
