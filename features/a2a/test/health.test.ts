@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { Task, TaskState } from '@a2a-js/sdk'
 import { createAgent, type NodeAgent } from '@myelin/node'
-import { issueToken } from '../src/feature/caller-tokens.ts'
+import { callerTokens } from '../src/feature/caller-tokens.ts'
 import { TaskDatabase } from '../src/tasks/task-database.ts'
 
 async function linesOf(agent: NodeAgent) {
@@ -46,7 +46,7 @@ test('open tasks without a server are a warning, though it began after the agent
 test('tokens and tasks that cannot be read are faults', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'myelin-a2a-health-'))
   await using agent = await createAgent({ home: home.path })
-  issueToken(home.path, 'planner')
+  callerTokens(home.path).issue('planner')
   assert.deepEqual((await linesOf(agent))[0]?.figures, { tokens: 1 })
   for (const name of ['a2a-tokens.json', 'a2a.sqlite'])
     writeFileSync(join(home.path, name), 'something else')

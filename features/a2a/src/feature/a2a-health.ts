@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { describeError } from '@myelin/base'
 import type { HealthLine } from '@myelin/feature'
 import { Database, isLocked } from '@myelin/storage'
-import { countTokens } from './caller-tokens.ts'
+import { callerTokens } from './caller-tokens.ts'
 
 /** `TaskState` of the protocol: submitted and working; input and authentication required. */
 const [workingStates, waitingStates] = ['1, 2', '6, 8']
@@ -52,7 +52,7 @@ function countTasks(path: string): Record<'working' | 'waiting' | 'damaged', num
 function tokenLines(home: string): HealthLine[] {
   const check = 'tokens'
   try {
-    const tokens = countTokens(home)
+    const tokens = callerTokens(home).names()?.length
     if (tokens === undefined) return []
     return [{ check, state: 'ok', says: `clients with a token: ${tokens}`, figures: { tokens } }]
   } catch {

@@ -15,7 +15,7 @@ import { serveA2a } from '../server.ts'
 import type { A2aHost } from './a2a-command.ts'
 import { a2aHome } from './a2a-home.ts'
 import { AgentQueues, type QueueMethods } from './agent-queues.ts'
-import { CallerTokens } from './caller-tokens.ts'
+import { callerOf, callerTokens } from './caller-tokens.ts'
 import { ClientAssistants } from './client-assistants.ts'
 import { offeredAgents } from './offered-agents.ts'
 import type { PeerMethods } from './peer-worker.ts'
@@ -56,7 +56,7 @@ export async function openA2aServer(
   const isLocal = host === '::1' || /^127(?:\.\d+){3}$/.test(host)
   const tls = readTls(request)
   const home = a2aHome(program, request)
-  const tokens = new CallerTokens(home)
+  const tokens = callerTokens(home)
   if (!isLocal) requireTls(request)
   const logger = await program.warningLogger(output)
   await using open = new AsyncDisposableStack()
@@ -98,7 +98,7 @@ export async function openA2aServer(
       clock,
       logger,
       home,
-      callerOf: (message) => tokens.callerOf(message),
+      callerOf: (message) => callerOf(message, tokens),
       hooks: { allowed: request['allow-webhook'] },
       http: await program.httpRules(home),
       begin: (book) => workers.begin(book),

@@ -21,15 +21,15 @@ export const a2aToken = defineA2a({
   examples: ['myelin a2a token planner', 'myelin a2a token planner --revoke'],
   run: async ({ options, operands: { name }, environment, host, output }) => {
     const { a2aHome } = await import('../a2a-home.ts')
-    const { issueToken, revokeToken } = await import('../caller-tokens.ts')
+    const { callerTokens } = await import('../caller-tokens.ts')
     const home = a2aHome(host, { home: options.home, environment })
     if (options.home !== undefined && !(await host.isAgentHome(home)))
       throw new CliError('CLI_HOME', `there is no agent in ${home}; name its home with --home`)
     if (options.revoke) {
-      if (!revokeToken(home, name)) throw new CliError('CLI_INPUT', `${name} has no token`)
+      if (!callerTokens(home).revoke(name)) throw new CliError('CLI_INPUT', `${name} has no token`)
       output.result({ name, isRevoked: true }, () => [`${name} has no access any more`])
     } else {
-      const token = issueToken(home, name)
+      const token = callerTokens(home).issue(name)
       output.result({ name, token }, () => [token])
     }
     return 0
