@@ -14,7 +14,6 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Callable, Collection, Coroutine
-from functools import partial
 from typing import Any, overload
 
 from . import _versions  # noqa: F401  # isort: skip  # It names what is missing before the imports fail.
@@ -22,57 +21,23 @@ from . import _versions  # noqa: F401  # isort: skip  # It names what is missing
 import torch
 
 from .. import sync
-from .._frames import Buffer
 from .._stage_client import StageLost
 from .._twin import Twin
 from ..agent import Agent
-from ..handling import Handling
 from . import _wire as wire
 from ._checkpoint import Checkpoint
 from ._directory import Directory
-from ._layers import Layers
+from ._layers import layer_bytes
+from ._memory import share_memory
+from ._offer import Placer
+from ._precision import precision_name
 from ._route import Hop
 from ._server import LayerServer
+from ._stage import LayerStage, StageTerms
 
 __all__ = ["StageLost", "load_model", "route_of", "serve_layers"]
 
 _MEMORY_BYTES_MAX = 4 << 30
-
-
-class _Unthrottled(Handling):
-    """Returns the credit for a request at once. A command waits for its input, which needs credit to arrive,
-    and the sessions bound what waits."""
-
-    def arrived(
-        self, op: int, number: int, peer: str, type: str, options: bytes, payload: Buffer, size: int
-    ) -> None:
-        super().arrived(op, number, peer, type, options, payload, 0)
-        self.done(size)
-
-
-class LayerStage:
-    """Some layers of a model that an agent serves."""
-
-    def __init__(self, agent: Agent, server: LayerServer) -> None:
-        self._agent = agent
-        self._server = server
-        self._handlings: list[Handling] = []
-
-    def describe(self) -> dict[str, Any]:
-        """What it serves, and its ``sessions``, ``memoryBytes``, ``load`` and ``tokensPerSecond``."""
-        return self._server.describe()
-
-    async def aclose(self) -> None:
-        """Stops serving, and frees the caches. Their callers go on at other stages."""
-        while self._handlings:
-            await self._agent.remove(self._handlings.pop())
-        self._server.sessions.end_all()
-
-    async def __aenter__(self) -> LayerStage:
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        await self.aclose()
 
 
 @overload
@@ -82,10 +47,12 @@ def serve_layers(
     *,
     layers: range | None = None,
     dtype: str | torch.dtype | None = None,
-    device: str | torch.device = "cpu",
+    bits: int | None = None,
+    device: str | torch.device | None = None,
     revision: str | None = None,
     owners: Collection[str] | None = None,
-    memory_bytes_max: int = ...,
+    weight_bytes_max: int | None = None,
+    memory_bytes_max: int | None = None,
 ) -> Twin[LayerStage]: ...
 
 
@@ -96,10 +63,12 @@ def serve_layers(
     *,
     layers: range | None = None,
     dtype: str | torch.dtype | None = None,
-    device: str | torch.device = "cpu",
+    bits: int | None = None,
+    device: str | torch.device | None = None,
     revision: str | None = None,
     owners: Collection[str] | None = None,
-    memory_bytes_max: int = ...,
+    weight_bytes_max: int | None = None,
+    memory_bytes_max: int | None = None,
 ) -> Coroutine[Any, Any, LayerStage]: ...
 
 
@@ -109,52 +78,64 @@ def serve_layers(
     *,
     layers: range | None = None,
     dtype: str | torch.dtype | None = None,
-    device: str | torch.device = "cpu",
+    bits: int | None = None,
+    device: str | torch.device | None = None,
     revision: str | None = None,
     owners: Collection[str] | None = None,
-    memory_bytes_max: int = _MEMORY_BYTES_MAX,
+    weight_bytes_max: int | None = None,
+    memory_bytes_max: int | None = None,
+    _free_bytes: int | None = None,
 ) -> Any:
     """Serves some layers of a model, until you close the result. With ``myelin.Agent``, await it.
 
     :param model: its name on Hugging Face, or a folder.
-    :param layers: for example ``range(0, 10)``. By default it serves all.
+    :param layers: for example ``range(0, 10)``. By default it serves all, or as many as ``weight_bytes_max``
+        allows.
     :param dtype: the type in which it computes. By default, that of the checkpoint.
+    :param bits: 8 or 4, to quantise the weights with torchao.
+    :param device: by default the accelerator that PyTorch finds, or else the processor.
     :param revision: a branch, tag or commit on Hugging Face.
     :param owners: the ids of the agents that may call it. By default, all whose roles permit it may.
+    :param weight_bytes_max: the memory for its layers. If not all fit, it takes those that other stages lack,
+        and moves when machines come and go.
     :param memory_bytes_max: for the caches, adapters and activations of all callers together.
     """
     _require_list("owners", owners)
-    if not isinstance(memory_bytes_max, int) or memory_bytes_max < 1:
-        raise ValueError(f"memory_bytes_max must be a whole number from 1, not {memory_bytes_max!r}")
+    for option, size in (("weight_bytes_max", weight_bytes_max), ("memory_bytes_max", memory_bytes_max)):
+        if size is not None and (not isinstance(size, int) or size < 1):
+            raise ValueError(f"{option} must be a whole number from 1, not {size!r}")
+    if layers is not None and weight_bytes_max is not None:
+        raise ValueError("name either the layers or their memory, not both")
 
-    def load() -> tuple[str, LayerServer]:
-        checkpoint = Checkpoint(model, revision)
+    def load() -> tuple[StageTerms, LayerServer | int]:
+        """Returns the loaded layers, or how many fit if that depends on other stages."""
+        checkpoint, chosen = Checkpoint(model, revision), _checked_device(device)
         served, kind = _checked_layers(checkpoint, layers), checkpoint.dtype_name(dtype)
-        loaded = Layers(checkpoint, served, kind, _checked_device(device))
-        facts = {"version": wire.VERSION, "model": checkpoint.name, "origin": checkpoint.origin}
-        facts |= {"first": served[0], "last": served[-1], "layerCount": checkpoint.layer_count, "dtype": kind}
-        facts |= {"device": str(loaded.device), "weights": loaded.digest, "digests": loaded.digests}
-        facts |= {"files": checkpoint.file_hashes(served)} if checkpoint.origin else {}
-        server = LayerServer(loaded, facts, None if owners is None else frozenset(owners), memory_bytes_max)
-        return f"layers-{checkpoint.config_digest}-{served[0]}-{served[-1]}", server
+        precision_name(kind, bits)
+        capacity, room = len(served), None
+        if layers is None and (weight_bytes_max or _free_bytes) is not None:
+            each = layer_bytes(checkpoint, kind, bits)
+            capacity, room = share_memory(chosen, _free_bytes, weight_bytes_max, each, len(served))
+        cache_bytes = memory_bytes_max or min(_MEMORY_BYTES_MAX, room or _MEMORY_BYTES_MAX)
+        callers = None if owners is None else frozenset(owners)
+        terms = StageTerms(checkpoint, kind, bits, chosen, callers, cache_bytes)
+        return terms, terms.load(served) if capacity == len(served) else capacity
 
     if isinstance(agent, sync.Agent):
         return agent._bridge.call(_open, agent._inner, *load())
     return _load_and_open(agent, load)
 
 
-async def _load_and_open(agent: Agent, load: Callable[[], tuple[str, LayerServer]]) -> LayerStage:
+async def _load_and_open(
+    agent: Agent, load: Callable[[], tuple[StageTerms, LayerServer | int]]
+) -> LayerStage:
     return await _open(agent, *await asyncio.to_thread(load))
 
 
-async def _open(agent: Agent, name: str, server: LayerServer) -> LayerStage:
-    stage = LayerStage(agent, server)
+async def _open(agent: Agent, terms: StageTerms, loaded: LayerServer | int) -> LayerStage:
+    stage = LayerStage(agent, terms)
     try:
-        for is_backward in (True, False):
-            type, handler = wire.type_of(name, is_backward), partial(server.handle, agent)
-            stage._handlings.append(
-                await agent._life.lasting(partial(_Unthrottled.open, type, handler, False))
-            )
+        await (Placer(stage, loaded).start() if isinstance(loaded, int) else stage._serve(loaded))
     except BaseException:
         await stage.aclose()
         raise
@@ -166,6 +147,7 @@ def load_model(
     model: str | os.PathLike[str],
     *,
     dtype: str | torch.dtype | None = None,
+    bits: int | None = None,
     revision: str | None = None,
     agents: Collection[str] | None = None,
     wait: float = 10,
@@ -176,6 +158,7 @@ def load_model(
 
     :param model: its name on Hugging Face, or a folder. Only stages with these weights are used.
     :param dtype: use only stages that compute in this type.
+    :param bits: 8 or 4, to use the stages with such weights in place of those with exact ones.
     :param revision: a branch, tag or commit on Hugging Face.
     :param agents: the ids or names of the agents whose stages it may use. By default, those with the role
         ``member`` or ``model-server``, since a stage can work out the text.
@@ -193,7 +176,7 @@ def load_model(
     built = empty_model(checkpoint, kind := checkpoint.dtype_name(dtype))
     names = [name for name, _ in getattr(built.base_model, checkpoint.family.layers)[0].named_parameters()]
     directory = Directory(agent, checkpoint, names, None if agents is None else frozenset(agents), wait)
-    directory.dtype = None if dtype in (None, "auto") else kind
+    directory.dtype, directory.bits = None if dtype in (None, "auto") else kind, bits
     directory.search(wait)
     if directory.dtype != kind:
         built = empty_model(checkpoint, checkpoint.dtype_name(directory.dtype))
@@ -225,7 +208,9 @@ def _checked_layers(checkpoint: Checkpoint, layers: range | None) -> range:
     return layers
 
 
-def _checked_device(device: str | torch.device) -> torch.device:
+def _checked_device(device: str | torch.device | None) -> torch.device:
+    if device is None:
+        device = torch.accelerator.current_accelerator() if torch.accelerator.is_available() else "cpu"
     try:
         return torch.empty(0, device=device).device
     except (RuntimeError, AssertionError) as error:

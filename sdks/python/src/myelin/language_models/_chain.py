@@ -29,8 +29,13 @@ class HopFailed(Exception):
 class Chain:
     """The first failure closes it."""
 
-    def __init__(self, agent: Agent, route: Sequence[Hop], silence_seconds: float) -> None:
+    def __init__(
+        self, agent: Agent, route: Sequence[Hop], digests: Sequence[str | None], silence_seconds: float
+    ) -> None:
+        """:param digests: of the overrides for each stage, if it may have kept them."""
         self.route = route
+        self.has_overrides = [False for _ in route]
+        self._digests = digests
         self.ids = [session_id() for _ in route]
         self.steps = 0
         self._agent = agent
@@ -85,9 +90,8 @@ class Chain:
         hop = self.route[at]
         try:
             type = wire.type_of(hop._stage, is_backward)
-            return _checked(
-                (await self._agent.request(hop.agent, type, payload, timeout=_STEP_SECONDS)).buffer
-            )
+            answer = await self._agent.request(hop.agent, type, payload, timeout=_STEP_SECONDS)
+            return _checked(answer.buffer)[1]
         except MyelinError as error:
             raise self._failed(at, error) from error
 
@@ -99,13 +103,15 @@ class Chain:
             "previous": self._neighbour(at - 1),
             "next": self._neighbour(at + 1),
             **{key: hop._facts[key] for key in ("weights", "dtype")},
+            **({"overrides": self._digests[at]} if self._digests[at] else {}),
         }
         beats = self._agent.request_stream(hop.agent, wire.type_of(hop._stage), wire.encode(about))
         try:
             async with contextlib.aclosing(beats):
                 while beat := await asyncio.wait_for(anext(beats, None), self._silence_seconds):
-                    _checked(beat.buffer)
+                    said, _ = _checked(beat.buffer)
                     if not opened.done():
+                        self.has_overrides[at] = said.get("hasOverrides") is True
                         opened.set_result(None)
             raise StageLost("it has ended the session")
         except asyncio.TimeoutError:
@@ -157,7 +163,7 @@ class Chain:
             raise
 
 
-def _checked(payload: Any) -> wire.Tensors:
+def _checked(payload: Any) -> tuple[dict[str, Any], wire.Tensors]:
     try:
         about, found = wire.decode(payload)
     except ValueError as error:
@@ -169,4 +175,4 @@ def _checked(payload: Any) -> wire.Tensors:
         raise MyelinError("STAGE_FULL", text, "recoverable")
     if fault is not None:
         raise MyelinError("STAGE_FAILED", text, "usage")
-    return found
+    return about, found

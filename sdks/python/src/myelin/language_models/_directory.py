@@ -16,6 +16,7 @@ from .._threads import running_loop
 from ..agent import Agent
 from ..errors import AgentGone
 from ._checkpoint import Checkpoint
+from ._precision import precision_name
 from ._route import Found, Hop, choose, discover, missing, text_of
 
 Result = TypeVar("Result")
@@ -38,6 +39,7 @@ class Directory:
         """:param parameters: the names of the parameters of a layer."""
         self.agent = agent._inner if isinstance(agent, sync.Agent) else agent
         self.dtype: str | None = None
+        self.bits: int | None = None
         self.route: list[Hop] = []
         self.wait = wait
         self._bridge = agent._bridge if isinstance(agent, sync.Agent) else None
@@ -105,14 +107,15 @@ class Directory:
                 found.left_out.append(f"{hop} has {difference}")
 
         def of(dtype: str) -> list[Hop]:
-            return [hop for hop in same if hop._facts["dtype"] == dtype]
+            return [hop for hop in same if hop._facts["dtype"] == precision_name(dtype, self.bits)]
 
         count, offered = self._checkpoint.layer_count, ("float32", "bfloat16", "float16")
         dtype = self.dtype or min(
             offered, key=lambda one: (len(missing(of(one), count)), one != self._checkpoint.dtype_name(None))
         )
-        others = (hop for hop in same if hop._facts["dtype"] != dtype)
-        found.left_out += [f"{hop} computes in {hop._facts['dtype'][:20]}, not in {dtype}" for hop in others]
+        name = precision_name(dtype, self.bits)
+        others = (hop for hop in same if hop._facts["dtype"] != name)
+        found.left_out += [f"{hop} computes in {hop._facts['dtype'][:20]}, not in {name}" for hop in others]
         return dtype, of(dtype)
 
     def _difference(self, hop: Hop) -> str | None:

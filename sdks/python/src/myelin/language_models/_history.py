@@ -79,7 +79,7 @@ class History:
 
         if past > 0 and len(cache.layers[0].keys) != len(hidden):
             raise ValueError(f"the cache has {len(cache.layers[0].keys)} rows, and the input {len(hidden)}")
-        found = self.session.attempt(work)
+        found = self.session.attempt(work, changes)
         record(cache, hidden, positions, weights)
         self._tags = cache.layers[0].values[:, 0, :, 0]
         return found

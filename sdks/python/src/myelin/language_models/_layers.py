@@ -17,6 +17,7 @@ from transformers import AutoModel, DynamicCache
 
 from ._checkpoint import DTYPES, Checkpoint
 from ._overrides import Overrides
+from ._precision import estimated_bytes, quantise, stored_bytes
 from ._random_state import drawing_from
 from ._wire import HIDDEN, Tensors
 
@@ -40,18 +41,38 @@ class _NoPositions(nn.Module):  # type: ignore[misc]
         return torch.zeros(())
 
 
+def layer_bytes(checkpoint: Checkpoint, dtype: str, bits: int | None) -> int:
+    """What the largest layer will take. It reads no weights."""
+    layers = getattr(_empty_base(checkpoint, dtype), checkpoint.family.layers)
+    return max(estimated_bytes(layer, bits) for layer in layers)
+
+
+def ends_bytes(checkpoint: Checkpoint, dtype: str) -> int:
+    """What the embeddings and the head take at a caller."""
+    config = checkpoint.config
+    matrices = 1 if config.tie_word_embeddings else 2
+    return int(matrices * config.vocab_size * config.hidden_size * DTYPES[dtype].itemsize)
+
+
+def _empty_base(checkpoint: Checkpoint, dtype: str) -> Any:
+    with torch.device("meta"):
+        return AutoModel.from_config(copy.deepcopy(checkpoint.config), dtype=DTYPES[dtype]).eval()
+
+
 class Layers:
     """One pass runs at a time, and leaves the weights as they are."""
 
-    def __init__(self, checkpoint: Checkpoint, served: range, dtype: str, device: torch.device) -> None:
+    def __init__(
+        self, checkpoint: Checkpoint, served: range, dtype: str, bits: int | None, device: torch.device
+    ) -> None:
         self.served, self.device, self.dtype = served, device, DTYPES[dtype]
         self._family = family = checkpoint.family
-        config = copy.deepcopy(checkpoint.config)
+        self._base = base = _empty_base(checkpoint, dtype)
+        config = base.config
         self._types = getattr(config, "layer_types", None)
-        with torch.device("meta"):
-            self._base = base = AutoModel.from_config(config, dtype=self.dtype).eval()
         self._layers = {at: getattr(base, family.layers)[at] for at in served}
-        self.digests = [self._load(checkpoint, at) for at in served]
+        self.digests = [self._load(checkpoint, at, bits) for at in served]
+        self.bytes = sum(stored_bytes(one) for layer in self._layers.values() for one in layer.parameters())
         self.digest = hashlib.sha256("".join(self.digests).encode()).hexdigest()[:12]
         for name, part in list(base.named_children()):
             if name == "rotary_emb":
@@ -62,13 +83,15 @@ class Layers:
         self._selected: range | None = None
         self._is_training = False
 
-    def _load(self, checkpoint: Checkpoint, at: int) -> str:
+    def _load(self, checkpoint: Checkpoint, at: int, bits: int | None) -> str:
         layer = self._layers[at]
         names = [name for name, _ in layer.named_parameters()]
         prefix = f"{self._family.layers}.{at}."
         found = {name: checkpoint.read(prefix + name, self.dtype).to(self.device) for name in names}
         layer.load_state_dict(found, assign=True)
         layer.requires_grad_(False)
+        if bits is not None:
+            quantise(layer, bits)
         return checkpoint.layer_digest(at, names)
 
     def cache_bytes(self, layers: range, tokens: int) -> int:

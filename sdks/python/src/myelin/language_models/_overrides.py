@@ -4,6 +4,8 @@ apply during its passes only."""
 from __future__ import annotations
 
 import contextlib
+import hashlib
+import json
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import partial
@@ -13,6 +15,8 @@ import torch
 from torch import nn
 from torch.nn import functional
 
+from ._checkpoint import digest_of
+from ._precision import is_quantised
 from ._wire import Tensors
 
 SETTINGS: dict[str, type] = {"training": bool, "p": float, "attention_dropout": float}
@@ -33,6 +37,10 @@ class Overrides:
 
     def outline(self) -> dict[str, Any]:
         return {"weights": self.weights, "adapters": self.adapters, "settings": self.settings}
+
+    def digest(self) -> str:
+        tensors = {name: digest_of(one) for name, one in self.tensors.items()}
+        return hashlib.sha256(json.dumps([self.outline(), tensors], sort_keys=True).encode()).hexdigest()[:32]
 
     def within(self, layers: range) -> Overrides:
         def kept(entries: Mapping[str, Any]) -> dict[str, Any]:
@@ -62,6 +70,8 @@ class Overrides:
             for name in {*self.weights, *(set(wanted) - used.keys())}:
                 path, _, own = name.rpartition(".")
                 served = module(path).get_parameter(own)
+                if name not in used and is_quantised(served):
+                    raise ValueError("quantised weights have no gradients; freeze them, and train an adapter")
                 if used.setdefault(name, nn.Parameter(served.detach())).shape != served.shape:
                     raise ValueError(f"the weight {name} has the shape {list(served.shape)}")
                 replace(module(path), own, used[name])

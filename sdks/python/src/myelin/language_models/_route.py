@@ -16,7 +16,7 @@ from . import _wire as wire
 
 _ANSWER_SECONDS = 5.0
 _SILENT_MAX = 10
-_SERVING_ROLES = {"member", "model-server"}
+SERVING_ROLES = {"member", "model-server"}
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,7 @@ async def discover(agent: Agent, config_digest: str, model: str, only: Collectio
     """All stages that may see the text, and whose configuration is that of the model. Their weights are still
     to be compared."""
     services = await agent.mesh.services()
-    trusted = {agent.id, *(one.agent for one in services.agents if _SERVING_ROLES.intersection(one.roles))}
+    trusted = {agent.id, *(one.agent for one in services.agents if SERVING_ROLES.intersection(one.roles))}
     offered = [
         Hop(service.agent, service.name, range(int(parts[2]), int(parts[3]) + 1), parts[0], {})
         for service in services.agents

@@ -116,8 +116,9 @@ class Runner:
         step.about |= {"isKept": needs_gradients, "isCheckpointed": is_checkpointed}
         step.about["hasCache"], step.common["at"] = cache is not None and not is_checkpointed, positions
         session = Session(self.directory, self._silence_seconds, layers)
+        lasting = None if needs_gradients else changes
         outputs = self._outputs(
-            call, step, changes, lambda: session.attempt(lambda _: session.step(step, changes))
+            call, step, changes, lambda: session.attempt(lambda _: session.step(step, changes), lasting)
         )
         if needs_gradients:
             return attach(Pass(session, step, changes, outputs), hidden)
@@ -221,3 +222,5 @@ def _generate(model: Any, *args: Any, **options: Any) -> Any:
         for cache, history in generation.begun:
             if not any(cache is one for one in held):
                 history.session.close()
+        # The tasks of the sessions have a copy of this context, and would keep the caches alive.
+        generation.begun.clear()

@@ -12,7 +12,7 @@ import json
 import logging
 import time
 import weakref
-from collections import deque
+from collections import Counter, deque
 from collections.abc import AsyncGenerator, Collection
 from typing import Any
 
@@ -37,14 +37,20 @@ _REASON_CHARACTERS_MAX = 500
 
 class LayerServer:
     def __init__(
-        self, layers: Layers, facts: dict[str, Any], owners: Collection[str] | None, bytes_max: int
+        self,
+        layers: Layers,
+        facts: dict[str, Any],
+        owners: Collection[str] | None,
+        bytes_max: int,
+        tokens_by_caller: Counter[str],
     ) -> None:
+        self.served = layers.served
         self.sessions = Sessions(bytes_max)
         self._layers = layers
         self._facts = facts
         self._owners = owners
         self._handover = Handover()
-        self._tokens = 0
+        self._tokens = tokens_by_caller
         self._recent: deque[tuple[float, float, int]] = deque()
         """When each of the last passes has ended, its seconds, and its tokens."""
         self._threads = Threads(1)
@@ -57,9 +63,10 @@ class LayerServer:
             "sessions": len(self.sessions),
             "memoryBytes": self.sessions.bytes,
             "memoryBytesMax": self.sessions.bytes_max,
+            "keptBytes": self.sessions.kept.bytes,
             "load": round(sum(min(seconds, end - since) for end, seconds, _ in recent) / _RATE_SECONDS, 3),
             "tokensPerSecond": sum(tokens for _, _, tokens in recent) / _RATE_SECONDS,
-            "tokens": self._tokens,
+            "tokens": self._tokens.total(),
         }
 
     def handle(self, agent: Agent, message: Message) -> Any:
@@ -86,8 +93,10 @@ class LayerServer:
             return
         try:
             await self._handover.probe(agent, session.next)
+            beat = wire.encode({"hasOverrides": True} if session.state.overrides.tensors else {})
             while not session.ended.is_set():
-                yield b""
+                yield beat
+                beat = b""
                 with contextlib.suppress(asyncio.TimeoutError):
                     await asyncio.wait_for(session.ended.wait(), wire.HEARTBEAT_SECONDS)
         finally:
@@ -103,6 +112,9 @@ class LayerServer:
             raise Fault(f"it does not serve the layers {first} to {last}")
         neighbours = neighbour_of(about["previous"]), neighbour_of(about["next"])
         session = Session(str(about["s"])[:32], message.sender, State(range(first, last + 1)), *neighbours)
+        if "overrides" in about:
+            kept = self.sessions.kept.get(session.caller, str(about["overrides"]))
+            session.state.overrides, session.keeps_overrides = kept or Overrides(), kept is None
         self.sessions.add(session)
         return session
 
@@ -168,11 +180,17 @@ class LayerServer:
 
             outcome: tuple[wire.Tensors, float] = await in_thread(timed, self._threads)
             results, seconds = outcome
+            if session.keeps_overrides and session.step == 1:
+                await self._keep(session.caller, session.state.overrides)
         finally:
             session.inputs.pop(session.step, None)
             session.is_busy, session.used = False, time.monotonic()
-        self._count(seconds, 0 if is_backward else tokens)
+        self._count(session.caller, seconds, 0 if is_backward else tokens)
         return results
+
+    async def _keep(self, caller: str, overrides: Overrides) -> None:
+        self.sessions.kept.keep(caller, await asyncio.to_thread(overrides.digest), overrides)
+        self.sessions.kept.shrink_to(self.sessions.bytes_max - self.sessions.bytes)
 
     def _admit(self, session: Session, about: dict[str, Any], given: wire.Tensors, is_backward: bool) -> int:
         """Reserves the memory of a step before it runs, and returns the number of its tokens."""
@@ -192,9 +210,9 @@ class LayerServer:
         self.sessions.reserve(session, sizes, running + wire.size_of(given))
         return int(rows * count)
 
-    def _count(self, seconds: float, tokens: int) -> None:
+    def _count(self, caller: str, seconds: float, tokens: int) -> None:
         now = time.monotonic()
-        self._tokens += tokens
+        self._tokens[caller] += tokens
         self._recent.append((now, seconds, tokens))
         while self._recent[0][0] < now - _RATE_SECONDS:
             self._recent.popleft()

@@ -15,7 +15,7 @@ from . import _wire as wire
 from ._chain import Chain, HopFailed
 from ._changes import Changes
 from ._directory import Directory
-from ._overrides import layer_of
+from ._overrides import Overrides, layer_of
 from ._route import Hop
 
 log = logging.getLogger("myelin")
@@ -55,9 +55,13 @@ class Session:
         self._chain = None
         self._closing()
 
-    def attempt(self, work: Callable[[bool], Result]) -> Result:
+    def attempt(self, work: Callable[[bool], Result], lasting: Changes | None = None) -> Result:
         """Repeats the work until it has succeeded on one route. Its argument says whether the stages have
-        nothing of this session yet."""
+        nothing of this session yet.
+
+        :param lasting: the changes of its first step, unless a training is about to change them again. The
+            stages keep them for later sessions.
+        """
         failures: list[HopFailed] = []
         while True:
             try:
@@ -65,7 +69,7 @@ class Session:
                     self._chain.raise_if_lost()
                 is_new = self._chain is None or self._chain.is_closed
                 if is_new:
-                    self._open(self._route(failures))
+                    self._open(self._route(failures), lasting)
                 return work(is_new)
             except HopFailed as failure:
                 self.close()
@@ -102,9 +106,15 @@ class Session:
         parts = (range(max(hop.layers.start, own.start), min(hop.layers.stop, own.stop)) for hop in route)
         return [replace(hop, layers=part) for hop, part in zip(route, parts, strict=True) if part]
 
-    def _open(self, route: list[Hop]) -> None:
+    def _open(self, route: list[Hop], lasting: Changes | None) -> None:
         self.close()
-        chain = self._directory.run(lambda: _opened(self._directory, route, self._silence_seconds))
+        overrides = Overrides() if lasting is None else lasting.overrides()
+        digests = [own.digest() if (own := overrides.within(hop.layers)).tensors else None for hop in route]
+
+        async def opened() -> Chain:
+            return await Chain(self._directory.agent, route, digests, self._silence_seconds).open()
+
+        chain = self._directory.run(opened)
         self._chain, self._closing, self._sent = chain, weakref.finalize(self, chain.close), None
 
     def step(self, step: Step, changes: Changes) -> wire.Tensors:
@@ -120,7 +130,7 @@ class Session:
                 given |= step.entering
             if "wanted" in about:
                 about["wanted"] = [name for name in about["wanted"] if layer_of(name) in hop.layers]
-            if overrides is not None:
+            if overrides is not None and not (chain.steps == 1 and chain.has_overrides[at]):
                 own = overrides.within(hop.layers)
                 about, given = about | {"overrides": own.outline()}, given | own.tensors
             if begins or wire.size_of(given) <= _WAITING_BYTES_MAX:
@@ -133,7 +143,3 @@ class Session:
         if found[wire.HIDDEN].shape != step.entering[wire.HIDDEN].shape:
             raise MyelinError("STAGE_FAILED", "the stages have answered with another shape", "protocol")
         return found
-
-
-async def _opened(directory: Directory, route: list[Hop], silence_seconds: float) -> Chain:
-    return await Chain(directory.agent, route, silence_seconds).open()

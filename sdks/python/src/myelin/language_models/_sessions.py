@@ -8,6 +8,7 @@ import time
 from dataclasses import dataclass, field
 
 from .._stage_passes import Fault
+from ._kept_overrides import KeptOverrides
 from ._layers import State
 from ._wire import Tensors
 
@@ -32,6 +33,8 @@ class Session:
     state: State
     previous: Neighbour | None
     next: Neighbour | None
+    keeps_overrides: bool = False
+    """Whether its caller expects to use the overrides of its first step in later sessions."""
     step: int = 0
     """The number of the last step that has begun."""
     inputs: dict[int, asyncio.Future[Tensors]] = field(default_factory=dict)
@@ -52,6 +55,8 @@ class Session:
 class Sessions:
     def __init__(self, bytes_max: int) -> None:
         self.bytes_max = bytes_max
+        self.kept = KeptOverrides()
+        """They have the room that the sessions leave."""
         self._open: dict[str, Session] = {}
 
     def __len__(self) -> int:
@@ -85,6 +90,7 @@ class Sessions:
                 text = f"this call needs {needed:,} bytes, and others use {taken:,} of {self.bytes_max:,}"
                 raise Fault(f"{text}; try again later, or add a stage", "full")
         session.bytes |= sizes
+        self.kept.shrink_to(self.bytes_max - taken - needed)
 
     def end(self, session: Session) -> None:
         if self._open.get(session.id) is session:
@@ -97,6 +103,7 @@ class Sessions:
     def end_all(self) -> None:
         for session in list(self._open.values()):
             self.end(session)
+        self.kept.shrink_to(-1)
 
     def _evict_one(self) -> bool:
         since = time.monotonic() - _IDLE_SECONDS

@@ -1,0 +1,161 @@
+"""Offers a machine for a model, and moves its stage as other machines come and go (spec/sdk-protocol.md,
+"Placing layers")."""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import hashlib
+import json
+import logging
+import time
+from dataclasses import replace
+from typing import Any
+
+from .._layer_placement import Offer, copies_of, plan
+from .._stage_server import FORWARD
+from ..errors import MyelinError
+from ..messages import Message
+from . import _wire as wire
+from ._route import SERVING_ROLES, text_of
+from ._stage import LayerStage
+
+log = logging.getLogger("myelin")
+
+_ROUND_SECONDS = 3.0
+# In the rounds between two searches among all peers, only the agents that serve this model are asked.
+_SEARCH_SECONDS, _SEARCH_WITH_GAPS_SECONDS = 60.0, 10.0
+_ANSWER_SECONDS = 5.0
+_RETRY_SECONDS = 60.0
+_AGENTS_MAX = 256
+
+
+class Placer:
+    def __init__(self, stage: LayerStage, capacity: int) -> None:
+        self._stage, self._agent, self._terms = stage, stage._agent, stage._terms
+        checkpoint = self._terms.checkpoint
+        self._count = checkpoint.layer_count
+        self._model = _short_name(checkpoint.name), self._terms.precision
+        group = hashlib.sha256(json.dumps(self._model).encode()).hexdigest()[:8]
+        self._type = wire.type_of(f"layers-{checkpoint.config_digest}-offer-{group}")
+        self._offer = Offer(capacity)
+        self._known: set[str] = set()
+        self._missing: list[int] = []
+
+    async def start(self) -> None:
+        """Returns when the first layers are served."""
+        await self._stage._handle(self._type, self._answer)
+        await self._move(await self._planned(among_all=True))
+        self._stage._placing = asyncio.create_task(self._keep_placed())
+
+    def _answer(self, message: Message) -> bytes:
+        if len(self._known) < _AGENTS_MAX:
+            self._known.add(message.sender)
+        offer, layers = self._offer, self._offer.layers
+        report = {"capacity": offer.capacity, "first": layers and layers[0], "isServing": offer.is_serving}
+        return json.dumps(report).encode()
+
+    async def _keep_placed(self) -> None:
+        searched, proposed = time.monotonic(), self._offer.layers
+        while True:
+            await asyncio.sleep(_ROUND_SECONDS)
+            pause = _SEARCH_WITH_GAPS_SECONDS if self._missing else _SEARCH_SECONDS
+            if among_all := proposed != self._offer.layers or time.monotonic() > searched + pause:
+                searched = time.monotonic()
+            try:
+                before, proposed = proposed, await self._planned(among_all)
+            except MyelinError:
+                continue
+            # One late answer must not cost a download and the callers' caches.
+            if proposed == before != self._offer.layers:
+                await self._move_or_pause(proposed)
+
+    async def _move_or_pause(self, layers: range) -> None:
+        capacity = self._offer.capacity
+        try:
+            await self._move(layers)
+        except Exception as error:
+            log.error("cannot serve %s of %s: %s", text_of(layers), self._terms.checkpoint.name, error)
+            # Meanwhile the others plan without this machine.
+            self._offer = Offer(0)
+            await asyncio.sleep(_RETRY_SECONDS)
+            self._offer = Offer(capacity)
+
+    async def _move(self, layers: range) -> None:
+        self._offer = Offer(self._offer.capacity, layers)
+        # There is no room for the old layers beside the new ones.
+        await self._stage._unload()
+        gc.collect()
+        await self._stage._serve(await asyncio.to_thread(self._terms.load, layers))
+        self._offer = replace(self._offer, is_serving=True)
+
+    async def _planned(self, among_all: bool) -> range:
+        offers, fixed = await self._survey(among_all)
+        placed = await asyncio.to_thread(plan, offers | {self._agent.id: self._offer}, fixed, self._count)
+        copies = copies_of([*fixed, *placed.values()], self._count)
+        missing = [at for at, number in enumerate(copies) if number == 0]
+        if missing and missing != self._missing:
+            log.warning(
+                "no machine has room for %s of %s; offer another one, which has to be a member of the mesh, "
+                "or have the roles model-server and model-user",
+                *(text_of(missing), self._terms.checkpoint.name),
+            )
+        self._missing = missing
+        return placed[self._agent.id]
+
+    async def _survey(self, among_all: bool) -> tuple[dict[str, Offer], list[range]]:
+        """The offers of others, and the layers of stages that do not move. An agent counts only if it may see
+        text, since it could otherwise draw the others away from some layers."""
+        own, prefix = self._agent.id, f"{FORWARD}layers-{self._terms.checkpoint.config_digest}-"
+        asked, self._known = self._known, set()
+        found = await self._agent.call("services", agents=None if among_all else [own, *asked])
+        trusted = [
+            one for one in found["agents"] if one["agent"] == own or SERVING_ROLES & {*one.get("roles", ())}
+        ]
+        offers: dict[str, Offer] = {}
+        fixed: list[range] = []
+
+        async def ask(agent: str, types: list[str]) -> None:
+            self._known |= {agent} - {own}
+            offer = self._offer if agent == own else await self._offer_of(agent, types)
+            if offer is not None:
+                offers[agent] = offer
+            for type in types:
+                if parts := wire.NAME.fullmatch(type.removeprefix(FORWARD)):
+                    layers = range(int(parts[2]), int(parts[3]) + 1)
+                    if layers != (offer and offer.layers) and await self._is_copy(agent, type, layers):
+                        fixed.append(layers)
+
+        served = [
+            (one["agent"], [type for type in one["types"] if type.startswith(prefix)]) for one in trusted
+        ]
+        await asyncio.gather(*[ask(*one) for one in [one for one in served if one[1]][:_AGENTS_MAX]])
+        return offers, fixed
+
+    async def _offer_of(self, agent: str, types: list[str]) -> Offer | None:
+        match await self._report(agent, self._type) if self._type in types else None:
+            case {"capacity": int(size), "first": None} if 0 <= size <= self._count:
+                return Offer(size)
+            case {"capacity": int(size), "first": int(first), "isServing": bool(is_serving)} if (
+                0 <= first < first + size <= self._count
+            ):
+                return Offer(size, range(first, first + size), is_serving)
+        return None
+
+    async def _is_copy(self, agent: str, type: str, layers: range) -> bool:
+        match await self._report(agent, type):
+            case {"model": str(name), "dtype": str(precision)}:
+                return (_short_name(name), precision) == self._model and layers.stop <= self._count
+        return False
+
+    async def _report(self, agent: str, type: str) -> Any:
+        try:
+            answer = await self._agent.request(agent, type, wire.DESCRIBE, timeout=_ANSWER_SECONDS)
+            return json.loads(answer.payload)
+        except MyelinError, ValueError:
+            return None
+
+
+def _short_name(model: str) -> str:
+    """A fine-tuned model has the configuration of its base, and a folder has no owner."""
+    return model.rpartition("/")[2]
