@@ -4,7 +4,9 @@ import { createOpenAICompatible } from '@ai-sdk/openai-compatible'
 import { generateText, streamText } from 'ai'
 
 const baseURL = process.argv[2] ?? 'http://127.0.0.1:8000/v1'
-const model = createOpenAICompatible({ name: 'myelin', baseURL, includeUsage: true })('split')
+const apiKey = process.env.OPENAI_API_KEY ?? ''
+const provider = createOpenAICompatible({ name: 'myelin', baseURL, apiKey, includeUsage: true })
+const model = provider('HuggingFaceTB/SmolLM2-135M-Instruct')
 const settings = { model, temperature: 0, maxOutputTokens: 40 }
 
 const whole = await generateText({ ...settings, prompt: 'What is the capital of France?' })

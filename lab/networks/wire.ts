@@ -19,6 +19,8 @@ export interface WireQuality {
 
 export interface Proxy extends AsyncDisposable {
   readonly port: number
+  /** What it has forwarded, in both directions. */
+  readonly bytes: number
   /** Breaks what is open. Returns how many connections that were. */
   cut(): number
 }
@@ -34,12 +36,16 @@ export async function proxyTo(
   listenPort = 0,
 ): Promise<Proxy> {
   const open = new Set<readonly Socket[]>()
+  let bytes = 0
   const server = createServer({ noDelay: true, allowHalfOpen: true }, (near) => {
     const far = connect({ port, host, noDelay: true, allowHalfOpen: true })
     const ends = [near, far]
     open.add(ends)
     for (const end of ends) {
       end.on('error', () => breakOff(ends))
+      end.on('data', (chunk: Buffer) => {
+        bytes += chunk.length
+      })
       end.on('close', () => ends.every(({ destroyed }) => destroyed) && open.delete(ends))
     }
     forward(near, far, quality)
@@ -54,6 +60,9 @@ export async function proxyTo(
   }
   return {
     port: (server.address() as AddressInfo).port,
+    get bytes() {
+      return bytes
+    },
     cut,
     [Symbol.asyncDispose]: async () => {
       cut()

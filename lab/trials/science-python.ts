@@ -14,7 +14,8 @@ import {
 
 /** The interpreter of the stages with language models. */
 export function pythonWithTransformers(): string {
-  return pythonWith('transformers', ['pytorch-cpu'], ['transformers', 'peft'])
+  const wheels = ['transformers', 'peft', 'torchao', 'starlette', 'uvicorn', 'openai'] as const
+  return pythonWith('transformers', ['pytorch-cpu'], wheels)
 }
 
 /** Returns the path of an interpreter that has these packages of conda-forge, and `wheels` of PyPI. */

@@ -3,7 +3,7 @@
 // SmolLM2 at token 50 of 100, and fails unless a spare one gives the tokens of the whole model.
 //
 //   npm run lab -- split-model
-// inputs: sdks/python/tests/*stage*.py sdks/python/tests/*split_*.py docs/guides/{language,split}-models.md
+// inputs: sdks/python/tests/*stage*.py sdks/python/tests/*{split_,chat_}*.py docs/guides/{language,split}-models.md
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -42,7 +42,9 @@ run(
 run(
   '-m',
   'unittest',
+  'tests.test_split_chat',
   'tests.test_split_folders',
+  'tests.test_split_serving',
   'tests.test_split_generation',
   'tests.test_split_training',
 )

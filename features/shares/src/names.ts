@@ -6,6 +6,13 @@ export const streamType = 'mesh-share'
 /** The folder of stored shares in the home. */
 export const storeName = 'myelin-shares'
 
+/** In the home. The Python process of a chat server reads `keys`. */
+export const chatFiles = {
+  keys: 'chat-keys.json',
+  ownerKey: 'chat-owner.key',
+  usage: 'token-usage.json',
+} as const
+
 export const shareKinds = ['mcp', 'port', 'files'] as const
 export type ShareKind = (typeof shareKinds)[number]
 

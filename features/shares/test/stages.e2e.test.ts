@@ -9,7 +9,7 @@ import { runMyelin } from '@myelin/fixtures/command/run-myelin'
 import { type Machine, until } from '@myelin/fixtures/duties/machine'
 import type { Loose } from '@myelin/fixtures/shares/line-client'
 import { pythonPackage, standInEnvironment, startsIn } from '@myelin/fixtures/stages/stand-in'
-import { eventually } from '@myelin/testkit'
+import { eventually, freePort } from '@myelin/testkit'
 import { pair } from './machines.ts'
 
 const slow = { tags: ['slow'] }
@@ -103,6 +103,8 @@ test('what is missing is named, and nothing is served or stored', slow, async ()
     ['tiny --layers 9-0', {}, 2, /write --layers as FIRST-LAST/],
     ['tiny --dtype int4', {}, 2, /--dtype must be one of/],
     ['tiny --memory 4', {}, 2, /write --memory as a size/],
+    ['tiny --bits 2', {}, 2, /--bits must be 8 or 4/],
+    ['tiny --layers 0-9 --weight-memory 1GB', {}, 2, /either --layers or --weight-memory/],
     ['./absent', {}, 1, /neither a folder nor the name of a model/],
     ['tiny', { PATH: ann.folder }, 1, /no Python "python3" to run; install Python/],
     ['tiny', { _MYELIN_PYTHON: '/gone/python' }, 1, /no Python "\/gone\/python"/],
@@ -224,5 +226,53 @@ test(
     assert.deepEqual(await states(ann), ['paused'])
     await say(ann, 'share change it --resume')
     await running()
+  },
+)
+
+test(
+  'a stored chat takes a key for each user, and its counts outlast a restart',
+  slow,
+  async () => {
+    await using all = await scene()
+    const { ann, bob } = all
+    const port = await freePort()
+    const ask = async (key: string, model = 'tiny') => {
+      const body = JSON.stringify({ model, messages: [] })
+      const options = { method: 'POST', body, headers: { authorization: `Bearer ${key.trim()}` } }
+      const response = await fetch(`http://127.0.0.1:${port}/v1/chat/completions`, options)
+      await response.text()
+      return response.status
+    }
+    const chat = `stage chat tiny --port ${port} --adapter legal=adapter`
+    assert.match((await attempt(ann, chat)).stderr, /"adapter" has no adapter_config.json/)
+    fs.mkdirSync(join(ann.folder, 'adapter'))
+    fs.writeFileSync(join(ann.folder, 'adapter/adapter_config.json'), '{}')
+    const { stdout, stderr } = await attempt(ann, `${chat} --weight-memory 1GB --store`)
+    assert.match(stderr, /chat API at http:\S+ for tiny, legal; your key is in \S+chat-owner.key/)
+    assert.deepEqual([lastStart(ann).weight_bytes_max, await served(bob)], [1e9, ['0-29']])
+    assert.match((await attempt(ann, `${chat} --layers none`)).stderr, /cannot listen on port/)
+
+    const own = fs.readFileSync(join(ann.home, 'chat-owner.key'), 'utf8')
+    const key = await say(ann, 'stage key cleo')
+    const statuses = [await ask(own), await ask(key), await ask(key, 'legal'), await ask('guess')]
+    assert.deepEqual(statuses, [200, 200, 200, 401])
+    await eventually(async () => (await say(ann, 'stage usage')).includes('bob'))
+    await all.restart()
+    await until(async () => assert.deepEqual([await ask(own), await ask(key)], [200, 200]))
+    await say(ann, 'stage key cleo --revoke')
+    assert.equal(await ask(key), 401)
+    assert.match((await attempt(ann, 'stage key cleo --revoke')).stderr, /cleo has no key/)
+    const usage = await say(ann, 'stage usage')
+    assert.match(usage, /^users with a key: owner$/m)
+    assert.match(usage, /^cleo +legal +1 +5 +2\ncleo +tiny +2 +10 +4\nowner +tiny +2 +10 +4$/m)
+    assert.match(usage, /^bob +tiny +7$/m)
+    for (const secret of [own, key])
+      assert.ok(!`${stdout}${stderr}${ann.log}`.includes(secret.trim()))
+
+    await say(ann, 'backup saved')
+    await ann.kill()
+    fs.rmSync(ann.home, { recursive: true })
+    assert.match(await say(ann, 'restore saved'), /no keys of the chat API/)
+    assert.match(await say(ann, 'stage usage'), /key: none\n\nUSER.*\ncleo +legal +1 /)
   },
 )

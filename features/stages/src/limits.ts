@@ -23,3 +23,8 @@ export const reportsMs = 2000
 export const searchMs = 10_000
 /** While another view is open, the time between two searches among the connected peers, in ms. */
 export const listingMs = 30_000
+
+/** One answer in the dashboard's chat, in tokens. */
+export const chatAnswerTokensMax = 2048
+/** A conversation in the dashboard that takes another message, in characters. */
+export const chatCharactersMax = 50_000

@@ -10,6 +10,7 @@ import {
   withoutChromium,
 } from '@myelin/fixtures/assistants/dashboard-scene'
 import { runMyelin } from '@myelin/fixtures/command/run-myelin'
+import { standInEnvironment } from '@myelin/fixtures/stages/stand-in'
 import { attachAgent, type NodeAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
 import { reportOf } from './reports.ts'
@@ -87,4 +88,30 @@ test('the page shows the stages in Chromium', {
   await page.getByRole('link', { name: 'Stages', exact: true }).click()
   await page.getByText('No stage serves these of its 30 layers: 10-29.').waitFor()
   assert.match(await page.locator('tbody tr').innerText(), /0-9\s+machine-1\s+float32 on cpu/)
+})
+
+test('the page chats with a served model, and shows who has used it', {
+  skip: withoutChromium,
+  tags: ['slow'],
+}, async (t) => {
+  const { machine } = await machinesScene(t, { ...scene, options: { control: true } })
+  const home = machine.agent.configuration.home as string
+  const words = ['stage', 'chat', 'tiny', '--port', '0', '--store', '--home', home]
+  const started = await runMyelin(words, { cwd: home, environment: standInEnvironment(home) })
+  assert.equal(started.code, 0, started.stderr)
+  const page = await openDashboard(await openBrowser(t), machine)
+  await page.getByRole('link', { name: 'Stages', exact: true }).click()
+  await page.getByRole('link', { name: 'Open the chat' }).click()
+  const say = async (text: string, answer: string) => {
+    await page.getByLabel('Your message').fill(text)
+    await page.keyboard.press('Enter')
+    await page.getByText(answer, { exact: true }).waitFor()
+  }
+  await say('Hello', '<b>1</b>')
+  await say('And then?', '<b>3</b>')
+  await page.getByRole('button', { name: /^New conversation/ }).click()
+  await page.getByText('<b>3</b>').waitFor({ state: 'detached' })
+  await say('Again', '<b>1</b>')
+  await page.getByRole('link', { name: 'Stages', exact: true }).first().click()
+  await page.getByRole('row', { name: 'owner tiny 3 15 6' }).waitFor()
 })

@@ -47,6 +47,8 @@ export interface ViewAction {
   readonly about: string
   /** Adds a text field with this label, whose content is passed as `given.text`. */
   readonly field?: string
+  /** What the empty field shows. Default: "Your answer". */
+  readonly placeholder?: string
   /** Adds a field for the name of the person, which the browser remembers. It is passed as `given.by`. */
   readonly namesPerson?: boolean
   /** The label of a second button, which the first click shows. Nothing happens without a click on that. */

@@ -171,7 +171,7 @@ export function Actions({
             key={key}
             about={key}
             label={field}
-            placeholder="Your answer"
+            placeholder={action.placeholder ?? 'Your answer'}
             button={label}
             deedFor={(text) => deedOf(action, { text })}
           />

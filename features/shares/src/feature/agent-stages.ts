@@ -9,8 +9,10 @@ import type { AgentId } from '@myelin/identity'
 import { inputError } from '../errors.ts'
 import { sharesMax } from '../limits.ts'
 import { everyRole, stageType } from '../names.ts'
-import type { StageProgram } from '../stage/stage-process.ts'
+import { ownerKey } from '../stage/chat-keys.ts'
+import type { Served, StageProgram } from '../stage/stage-process.ts'
 import { type StageEvent, StageRun } from '../stage/stage-run.ts'
+import { TokenUsage, type Used } from '../stage/token-usage.ts'
 import type { SharesHost } from './host.ts'
 
 export interface StageTerms extends StageProgram, Omit<Carried, 'authorities'> {
@@ -29,6 +31,13 @@ export interface Stage extends AsyncDisposable {
   readonly run: StageRun
 }
 
+export interface ChatModel {
+  readonly model: string
+  readonly url: string
+  /** That of the user `owner`. */
+  key(): Promise<string>
+}
+
 export interface StageStart {
   readonly isStored: boolean
   /** For an agent that has no door: the words that start `myelin`, with which Python gets an agent in memory. */
@@ -37,11 +46,13 @@ export interface StageStart {
 }
 
 export class Stages {
+  readonly usage: TokenUsage
   readonly #host: SharesHost
   readonly #stages = new Map<string, Stage>()
 
   constructor(host: SharesHost) {
     this.#host = host
+    this.usage = new TokenUsage(host)
   }
 
   /** Returns before the stage serves. Disposing of the result ends its process. */
@@ -65,13 +76,16 @@ export class Stages {
       },
       owners: terms.roles.includes(everyRole) ? undefined : [fabric.id, ...terms.peers],
     }
+    const used = (one: Used) => this.usage.add(one)
     const stage: Stage = {
       title,
-      target: stageTarget(terms),
+      get target() {
+        return stageTarget(terms, stage.run.served)
+      },
       peers: terms.peers as AgentId[],
       roles: terms.roles,
       isStored,
-      run: new StageRun(launch, clock, tell),
+      run: new StageRun(launch, clock, { tell, used }),
       [Symbol.asyncDispose]: async () => {
         if (this.#stages.get(title) === stage) this.#stages.delete(title)
         await stage.run.stop()
@@ -93,6 +107,15 @@ export class Stages {
     return [...this.#stages.values()]
   }
 
+  /** The models of the chat servers that run. */
+  chatModels(): ChatModel[] {
+    const key = async () => (await ownerKey(this.#host.home.path ?? '')).key
+    return this.list().flatMap(({ run: { state, served } }) => {
+      const { url = '', models = [] } = state === 'running' ? served : {}
+      return models.map((model) => ({ model, url, key }))
+    })
+  }
+
   /** The report on stored shares has the troubles of stored stages. */
   troubles(): HealthLine[] {
     return this.list()
@@ -107,12 +130,18 @@ export class Stages {
 
   async close(): Promise<void> {
     await Promise.all(this.list().map((stage) => stage[Symbol.asyncDispose]()))
+    await this.usage.close()
   }
 }
 
 /** What is served, for people. */
-export function stageTarget({ layers, model }: StageProgram): string {
-  return `${layers ? `layers ${layers.first}-${layers.last}` : 'all layers'} of ${model}`
+export function stageTarget({ layers, model, chat }: StageProgram, served: Served = {}): string {
+  const { first, last } = layers ?? served
+  const parts = [
+    ...(chat ? [`the chat API${served.url ? ` at ${served.url}` : ''}`] : []),
+    ...(chat?.hasNoLayers ? [] : [first === undefined ? 'layers' : `layers ${first}-${last}`]),
+  ]
+  return `${parts.join(' and ')} of ${model}`
 }
 
 export function requireStageRoles(roles: readonly string[]): void {

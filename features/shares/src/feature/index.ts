@@ -4,11 +4,14 @@ import { withDeadline } from '@myelin/base'
 import type { Feature } from '@myelin/feature'
 import { jobs } from '@myelin/jobs/feature'
 import { storedStartMs } from '../limits.ts'
-import { storeName, streamType } from '../names.ts'
+import { chatFiles, storeName, streamType } from '../names.ts'
 import type { SharesCommandHost } from './commands/agent-calls.ts'
 import type { ShareMethods } from './control.ts'
 import { type SharesCore, settings } from './host.ts'
 import type { OpenShares } from './open-shares.ts'
+
+export type { Usage } from '../stage/token-usage.ts'
+export type { ChatModel } from './agent-stages.ts'
 
 interface Shape {
   readonly core: SharesCore
@@ -22,11 +25,29 @@ export const shares: Feature<OpenShares, typeof settings, Shape> = {
   needs: [jobs],
   settings,
   reservedTypes: [streamType],
-  stores: [{ path: storeName, writers: 'several', save: 'copy', restore: 'goes on' }],
-  restore: async (restoring) =>
-    restoring.names.some((name) => name.startsWith(`${storeName}/`))
+  stores: [
+    { path: storeName, writers: 'several', save: 'copy', restore: 'goes on' },
+    { path: chatFiles.usage, writers: 'several', save: 'copy', restore: 'goes on' },
+    // A key may have been revoked after the backup.
+    ...[chatFiles.keys, chatFiles.ownerKey].map(
+      (path) =>
+        ({
+          path,
+          opensFeature: false,
+          writers: 'several',
+          save: 'never',
+          restore: 'starts anew',
+        }) as const,
+    ),
+  ],
+  restore: async (restoring) => [
+    ...(restoring.names.some((name) => name.startsWith(`${storeName}/`))
       ? await (await import('./stored/restored-shares.ts')).pauseRestored(restoring)
-      : [],
+      : []),
+    ...(restoring.names.includes(chatFiles.usage)
+      ? ['A backup has no keys of the chat API; give out new ones with "myelin stage key USER".']
+      : []),
+  ],
   attach: ({ fabric }, slot) => {
     fabric.handleStream(streamType, async (stream, from) =>
       (await slot.open()).shares.accept(stream, from),
@@ -63,6 +84,9 @@ export const shares: Feature<OpenShares, typeof settings, Shape> = {
     'file receive': async () => (await import('./commands/file.ts')).fileReceive,
     'file send': async () => (await import('./commands/file-send.ts')).fileSend,
     'stage serve': async () => (await import('./commands/stage-serve.ts')).stageServe,
+    'stage chat': async () => (await import('./commands/stage-serve.ts')).stageChat,
+    'stage key': async () => (await import('./commands/stage-users.ts')).stageKey,
+    'stage usage': async () => (await import('./commands/stage-users.ts')).stageUsage,
     'share list': async () => (await import('./commands/stored.ts')).shareList,
     'share show': async () => (await import('./commands/stored.ts')).shareShow,
     'share change': async () => (await import('./commands/stored.ts')).shareChange,

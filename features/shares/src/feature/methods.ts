@@ -10,6 +10,7 @@ import type { Skipped, Source } from '../files/source-files.ts'
 import type { Link } from '../link.ts'
 import type { ShareEvent } from '../service.ts'
 import type { StageEvent } from '../stage/stage-run.ts'
+import type { Usage } from '../stage/token-usage.ts'
 import type { Offer } from './offers.ts'
 import { changeable, name, planSchemas, text, texts } from './plan-schemas.ts'
 import type { StoredShare } from './stored/stored-report.ts'
@@ -58,6 +59,12 @@ export type StageCallEvent =
   | StageEvent
   | Stored
 
+export interface UsageReport extends Omit<Usage, 'agents'> {
+  /** The users who have a key. */
+  readonly keys: readonly string[]
+  readonly agents: readonly (Usage['agents'][number] & { readonly name: string })[]
+}
+
 const confinement = custom<Confinement>(
   'texts and numbers by name',
   (value) =>
@@ -104,7 +111,8 @@ export const shareMethods = {
     yields,
   },
   'share-stage': {
-    describes: 'Serves layers of a language model, in a Python process that the agent starts.',
+    describes:
+      'Serves layers of a language model, its chat API or both, in a Python process that the agent starts.',
     params: {
       ...planSchemas['share-stage'],
       ...asking,
@@ -114,6 +122,16 @@ export const shareMethods = {
       ),
     },
     yields: objectOf<StageCallEvent>(),
+  },
+  'share-chat-key': {
+    describes: 'Creates or revokes the key of a user of the chat API.',
+    params: { user: text, revoke: option },
+    result: record({ key: optional(text) }),
+  },
+  'share-usage': {
+    describes: 'Says who has used how many tokens of language models.',
+    params: {},
+    result: objectOf<UsageReport>(),
   },
   'share-forward': {
     describes: 'Forwards a local port to the share of a peer.',

@@ -13,6 +13,7 @@ import type { MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
+import { chatKeys } from '../stage/chat-keys.ts'
 import { notOffered, type ShareTerms } from './agent-shares.ts'
 import { requireStageRoles } from './agent-stages.ts'
 import type { Asking, Change, ForwardEvent, OwnerEvent, ShareMethods, Stored } from './methods.ts'
@@ -39,6 +40,26 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
     const warnings = lostWarnings({ method: 'share-stage', terms }, { confinement })
     const stored = store === true ? await storedOf(call) : undefined
     yield* serveStage(terms, { warnings, ownCommand, stored }, call)
+  },
+
+  async 'share-chat-key'({ user, revoke }, call) {
+    const keys = chatKeys(homeOf(call))
+    if (!revoke) return { key: keys.issue(user) }
+    if (keys.revoke(user)) return {}
+    throw inputError(`${user} has no key; "myelin stage usage" shows who has one`)
+  },
+
+  async 'share-usage'(_, call) {
+    const keys = chatKeys(homeOf(call)).names() ?? []
+    const usage = await (await call.slot.open()).shares.stages.usage.read()
+    const { fabric } = call.host
+    const nameOf = (id: string) =>
+      id === fabric.id ? fabric.name : call.peers.nameOf(id as AgentId)
+    return {
+      ...usage,
+      keys,
+      agents: usage.agents.map((one) => ({ ...one, name: nameOf(one.agent) })),
+    }
   },
 
   async *'share-forward'(params, call) {
@@ -118,11 +139,16 @@ async function store(plan: Plan, call: ShareCall, notes: readonly string[]): Pro
   return { event: 'stored', ...put, peers, isRunning: call.service !== undefined, warnings: notes }
 }
 
-async function storedOf({ host, slot, service, isOwner }: ShareCall): Promise<StoredShares> {
+function homeOf({ host, isOwner }: ShareCall): string {
   if (!isOwner) throw inputError('only the owner of the agent may manage its shares')
   if (host.home.path === undefined) throw inputError('an agent without a home stores no shares')
-  const { stored } = await slot.open()
-  if (service !== undefined) await stored.start()
+  return host.home.path
+}
+
+async function storedOf(call: ShareCall): Promise<StoredShares> {
+  homeOf(call)
+  const { stored } = await call.slot.open()
+  if (call.service !== undefined) await stored.start()
   return stored
 }
 

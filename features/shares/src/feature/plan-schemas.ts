@@ -52,10 +52,13 @@ export const planSchemas = {
     model: text,
     layers: optional(record({ first: count, last: count })),
     dtype: optional(oneOf(...dtypes)),
+    bits: optional(custom<8 | 4>('8 or 4', (bits) => bits === 8 || bits === 4)),
     device: optional(text),
     revision: optional(text),
     threads: optional(whole(1, listedMax)),
     memoryBytesMax: optional(positiveCount),
+    weightBytesMax: optional(positiveCount),
+    chat: optional(record({ port: whole(0, 65_535), adapters: textsByName, hasNoLayers: option })),
   },
   'share-forward': { peer: text, name, port: count },
 }

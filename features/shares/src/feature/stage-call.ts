@@ -29,7 +29,7 @@ export async function* serveStage(
   if (stored !== undefined) {
     const putting = stored.put({ method: 'share-stage', terms }, { signal, ownCommand, tell })
     void putting.catch(() => {}).then(() => events.close())
-    for await (const event of events) if (event.event === 'log') yield event
+    for await (const event of events) if (event.event !== 'failed') yield event
     const isRunning = service !== undefined
     return yield { event: 'stored', ...(await putting), peers, isRunning, warnings: [] }
   }

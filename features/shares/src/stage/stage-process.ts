@@ -1,13 +1,16 @@
-// The Python process of a stage, which attaches to the agent and serves some layers of a model. The
-// other end is myelin/_layer_command.py. The process ends with its input, and so with the agent.
+// The Python process of a stage, which attaches to the agent and serves some layers of a model, its chat API,
+// or both. The other end is myelin/_layer_command.py. The process ends with its input, and so with the agent.
 
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { parseBoundedJson, redactUrls, shellWord } from '@myelin/base'
-import { type Checked, count, openRecord, text } from '@myelin/base/check'
+import { type Checked, count, listOf, openRecord, text } from '@myelin/base/check'
 import type { ProcessGroups } from '@myelin/command/processes'
 import { type Carried, surrounded } from '@myelin/command/surroundings'
 import { ShareError } from '../errors.ts'
-import { descriptionBytesMax, nameBytesMax } from '../limits.ts'
+import { descriptionBytesMax, listedMax, nameBytesMax } from '../limits.ts'
+import { chatFiles } from '../names.ts'
+import { type Used, usedCheck } from './token-usage.ts'
 
 export interface StageProgram {
   /** The absolute path of the interpreter. */
@@ -16,13 +19,23 @@ export interface StageProgram {
   readonly environment: Readonly<Record<string, string>>
   /** A name on Hugging Face, or the absolute path of a folder. */
   readonly model: string
-  /** Both ends are included. Without this, the stage has all layers. */
+  /** Both ends are included. Without this, the stage gets layers by its memory. */
   readonly layers?: { readonly first: number; readonly last: number } | undefined
   readonly dtype?: string | undefined
+  readonly bits?: 8 | 4 | undefined
   readonly device?: string | undefined
   readonly revision?: string | undefined
   readonly threads?: number | undefined
   readonly memoryBytesMax?: number | undefined
+  readonly weightBytesMax?: number | undefined
+  readonly chat?: ChatTerms | undefined
+}
+
+export interface ChatTerms {
+  readonly port: number
+  /** The absolute paths of their folders, by name. */
+  readonly adapters: Readonly<Record<string, string>>
+  readonly hasNoLayers?: boolean | undefined
 }
 
 export interface StageLaunch extends StageProgram, Carried {
@@ -42,9 +55,22 @@ const servedCheck = openRecord({
   device: text(nameBytesMax),
 })
 export type ServedLayers = Checked<typeof servedCheck>
+const chatCheck = openRecord({ port: count, models: listOf(text(nameBytesMax), listedMax + 1) })
+
+export interface ServedChat {
+  readonly url: string
+  readonly models: readonly string[]
+  /** It holds the key of the user `owner`. */
+  readonly keyFile: string
+}
+
+/** It has the fields of both, or of one. */
+export type Served = Partial<ServedLayers & ServedChat>
 
 interface StageListener {
-  serving(layers: ServedLayers): void
+  /** Called again when the stage has moved to other layers. */
+  serving(served: Served): void
+  used(used: Used): void
   log(line: string): void
 }
 
@@ -54,6 +80,8 @@ export interface StageProcess {
   end(): Promise<void>
 }
 
+/** What Python takes with PyTorch and Transformers, before it has any weights. */
+const pythonBytes = 500e6
 const secretName = /TOKEN|KEY|SECRET|PASSW/i
 /** A shorter value, such as the 1 of HF_HUB_DISABLE_IMPLICIT_TOKEN, is no secret. */
 const secretLengthMin = 8
@@ -73,15 +101,18 @@ export function startStage(
   }
   const report = (line: string) => {
     const parsed = parseBoundedJson(line)
-    const { serving, error } = Object(parsed.ok && parsed.value)
+    const { serving, used, error } = Object(parsed.ok && parsed.value)
+    const served = servedOf(serving, folder)
     if (typeof error === 'string') reason = shown(error, environment)
-    else if (!servedCheck.accepts(serving)) log(line)
-    else {
-      const { model, first, last, layerCount, dtype, device } = serving as ServedLayers
-      listener.serving({ model, first, last, layerCount, dtype, device })
-    }
+    else if (usedCheck.accepts(used)) listener.used(used)
+    else if (served === undefined) log(line)
+    else listener.serving(served)
   }
-  child.stdin.on('error', () => {}).write(`${JSON.stringify(terms)}\n`)
+  const own = {
+    keysFile: join(folder, chatFiles.keys),
+    freeBytes: Math.max(0, process.availableMemory() - pythonBytes),
+  }
+  child.stdin.on('error', () => {}).write(`${JSON.stringify({ ...terms, ...own })}\n`)
   createInterface({ input: child.stdout }).on('line', report)
   createInterface({ input: child.stderr }).on('line', log)
   // A descendant can keep the output open.
@@ -93,6 +124,14 @@ export function startStage(
     )
   })
   return { end, ended: ended.finally(end).then((why) => new ShareError('SHARE_FAILED', why)) }
+}
+
+function servedOf(report: unknown, home: string): Served | undefined {
+  const { model, first, last, layerCount, dtype, device, chat } = Object(report)
+  const layers = servedCheck.accepts(report) && { model, first, last, layerCount, dtype, device }
+  if (!chatCheck.accepts(chat)) return layers || undefined
+  const url = `http://127.0.0.1:${chat.port}/v1`
+  return { ...layers, url, models: chat.models, keyFile: join(home, chatFiles.ownerKey) }
 }
 
 function lacksPackage(python: string): string {

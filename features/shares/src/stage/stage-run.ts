@@ -6,27 +6,36 @@ import { backoffBoundMs, type Clock, describeError, sleep } from '@myelin/base'
 import { ProcessGroups } from '@myelin/command/processes'
 import { ShareError } from '../errors.ts'
 import { serverGraceMs, storedBackoff } from '../limits.ts'
-import { type ServedLayers, type StageLaunch, startStage } from './stage-process.ts'
+import { ownerKey } from './chat-keys.ts'
+import { type Served, type StageLaunch, startStage } from './stage-process.ts'
+import type { Used } from './token-usage.ts'
 
 export type StageEvent =
-  | ({ readonly event: 'serving' } & ServedLayers)
+  | ({ readonly event: 'serving' } & Served)
   | { readonly event: 'log' | 'failed'; readonly text: string }
+
+interface RunListener {
+  tell(event: StageEvent): void
+  used(used: Used): void
+}
 
 export class StageRun {
   /** A stage that has failed is `waiting` until it serves again. */
   state: 'starting' | 'running' | 'waiting' = 'starting'
   problem: string | undefined
-  readonly #first = Promise.withResolvers<ServedLayers>()
+  /** What it has reported last. */
+  served: Served = {}
+  readonly #first = Promise.withResolvers<void>()
   readonly #stopped = new AbortController()
   readonly #ended: Promise<void>
 
-  constructor(launch: StageLaunch, clock: Clock, tell: (event: StageEvent) => void) {
+  constructor(launch: StageLaunch, clock: Clock, listener: RunListener) {
     this.#first.promise.catch(() => {})
-    this.#ended = this.#keepRunning(launch, clock, tell)
+    this.#ended = this.#keepRunning(launch, clock, listener)
   }
 
   /** Settles with the outcome of the first attempt. */
-  get started(): Promise<ServedLayers> {
+  get started(): Promise<void> {
     return this.#first.promise
   }
 
@@ -40,22 +49,25 @@ export class StageRun {
   async #keepRunning(
     launch: StageLaunch,
     clock: Clock,
-    tell: (event: StageEvent) => void,
+    { tell, used }: RunListener,
   ): Promise<void> {
     const { signal } = this.#stopped
     using groups = new ProcessGroups(serverGraceMs)
     for (let failures = 1; !signal.aborted; failures += 1) {
       let servingMs = Number.POSITIVE_INFINITY
-      const serving = (layers: ServedLayers) => {
-        servingMs = clock.monotonicMs()
+      const serving = (served: Served) => {
+        servingMs = Math.min(servingMs, clock.monotonicMs())
+        this.served = served
         this.state = 'running'
         this.problem = undefined
-        this.#first.resolve(layers)
-        tell({ event: 'serving', ...layers })
+        this.#first.resolve()
+        tell({ event: 'serving', ...served })
       }
       const log = (text: string) => tell({ event: 'log', text })
       const attempt = async () => {
-        const { ended, end } = startStage(groups, launch, { serving, log })
+        if (launch.chat) await ownerKey(launch.folder)
+        signal.throwIfAborted()
+        const { ended, end } = startStage(groups, launch, { serving, used, log })
         using _ = addAbortListener(signal, () => void end())
         return await ended
       }

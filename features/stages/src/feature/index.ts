@@ -1,6 +1,7 @@
 // The list of stages as a feature of an agent. It opens for `myelin stage list` and for the dashboard.
 
 import type { AllDuties, Feature } from '@myelin/feature'
+import { shares } from '@myelin/shares/feature'
 import type { Survey } from '../survey.ts'
 import type { StageMethods } from './control.ts'
 import type { StagesDaemon } from './stages-view.ts'
@@ -13,6 +14,7 @@ interface Shape {
 
 export const stages: Feature<Survey & AllDuties, Record<never, never>, Shape> = {
   name: 'stages',
+  needs: [shares],
   open: async (host) => (await import('./open-survey.ts')).openSurvey(host),
   serve: async ({ daemon: { openControl } }) => ({
     openControl,
@@ -21,12 +23,18 @@ export const stages: Feature<Survey & AllDuties, Record<never, never>, Shape> = 
   control: async () => (await import('./control.ts')).stageControl,
   dashboardView: {
     title: 'Stages',
-    isWanted: ({ fabric }) =>
+    isWanted: ({ fabric, use }) =>
+      use(shares).running !== undefined ||
       fabric.sessionsByPeer().size > 0 ||
       fabric.handledTypes.some((type) => type.startsWith('module-')),
     open: async (survey, host, daemon) =>
-      (await import('./stages-view.ts')).stagesView(survey, host, daemon),
+      (await import('./stages-view.ts')).stagesView(
+        survey,
+        host,
+        daemon,
+        () => host.use(shares).running?.shares.stages,
+      ),
   },
-  commandGroups: { stage: 'Split a language model over machines' },
+  commandGroups: { stage: 'Serve a language model over several machines' },
   commands: { 'stage list': async () => (await import('./stage-list.ts')).stageList },
 }

@@ -4,19 +4,29 @@
 import type { Clock } from '@myelin/base'
 import type { DashboardView, FeatureHost } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
+import type { ChatModel, Usage } from '@myelin/shares/feature'
 import { listingMs, reportsMs, searchMs } from '../limits.ts'
 import { readStageType } from '../stage-report.ts'
 import type { Control, Survey } from '../survey.ts'
+import { DashboardChat } from './dashboard-chat.ts'
 import { stagesPage } from './stages-page.ts'
+import { usageBlocks } from './usage-blocks.ts'
 
 export interface StagesDaemon {
   openControl(): Control & Disposable
+}
+
+/** The stages of this agent's own commands. */
+interface OwnStages {
+  readonly usage: { read(): Promise<Usage> }
+  chatModels(): readonly ChatModel[]
 }
 
 export function stagesView(
   survey: Survey,
   { fabric, clock }: Pick<FeatureHost, 'fabric' | 'clock'>,
   daemon: StagesDaemon | undefined,
+  own: () => OwnStages | undefined,
 ): DashboardView {
   if (daemon === undefined) return { isUsed: () => false, page: async () => undefined }
   const controlled = async <Value>(work: (control: Control) => Promise<Value>) => {
@@ -42,15 +52,25 @@ export function stagesView(
     hasPeerStages = found.stages.some(({ agent }) => agent !== fabric.id)
     return await controlled((control) => survey.ask(control, found))
   })
+  const chatModels = () => own()?.chatModels() ?? []
+  const chat = new DashboardChat(chatModels)
   return {
     isUsed() {
-      if (fabric.handledTypes.some(readStageType)) return true
+      if (fabric.handledTypes.some(readStageType) || chatModels().length > 0) return true
       // A slow peer must not hold up the navigation.
       searchConnected().catch(() => {})
       return hasPeerStages
     },
-    page: async (request) =>
-      request.path.length === 0 ? stagesPage(await list(), request) : undefined,
+    async page(request) {
+      if (request.path.length === 0) {
+        const page = stagesPage(await list(), request)
+        const usage = usageBlocks(await own()?.usage.read(), request)
+        return { ...page, blocks: [...chat.listBlocks(), ...page.blocks, ...usage] }
+      }
+      // It asks no stage, so a lost one does not hold up the text.
+      return request.path.join('/') === 'chat' ? chat.page(request.query.model ?? '') : undefined
+    },
+    act: async (name, given) => chat.act(name, given),
   }
 }
 

@@ -11,7 +11,7 @@ import { kindOfMethod, type Plan, refuseExposures } from '../share-plans.ts'
 import { LinkedService, missingFolderOf, requireFolder } from './linked-service.ts'
 import { planOf, type ShareRecord, titleOf } from './share-records.ts'
 
-const servingEvent = { event: 'log', text: 'the stage serves its layers' } as const
+const servingEvent = { event: 'log', text: 'the stage serves' } as const
 
 export type StoredEvent = ShareEvent & {
   readonly peer: AgentId

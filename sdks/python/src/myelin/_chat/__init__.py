@@ -1,0 +1,1 @@
+"""OpenAI's chat API over a split language model, for ``myelin stage chat``."""

@@ -1,0 +1,65 @@
+"""The caches of conversations between their turns. Their keys and values stay at the stages."""
+
+from __future__ import annotations
+
+import threading
+import time
+from dataclasses import dataclass
+from typing import Any
+
+from transformers import DynamicCache
+
+IDLE_SECONDS = 600.0
+_OF_OWNER_MAX = 8
+_ALL_MAX = 128
+
+Owner = tuple[str, str]
+"""A key of the API, and a model. Nobody else gets its caches, so speed and usage tell nothing about them."""
+
+
+@dataclass(eq=False)
+class _Conversation:
+    owner: Owner
+    tokens: list[int]
+    cache: Any
+    ended: float
+
+
+class Conversations:
+    def __init__(self) -> None:
+        self._idle: list[_Conversation] = []
+        """The oldest comes first."""
+        self._lock = threading.Lock()
+
+    def take(self, owner: Owner, prompt: list[int]) -> Any:
+        """A cache with a beginning of the prompt. Another conversation that only has the same system message
+        keeps its own."""
+        with self._lock:
+            own = [one for one in self._idle if one.owner == owner]
+            shared = {one: _shared_length(one.tokens, prompt[:-1]) for one in own}
+            fitting = [one for one in own if 2 * shared[one] > len(one.tokens)]
+            if not fitting:
+                return DynamicCache()
+            best = max(fitting, key=shared.__getitem__)
+            self._idle.remove(best)
+        if surplus := len(best.tokens) - shared[best]:
+            best.cache.crop(-surplus)
+        return best.cache
+
+    def keep(self, owner: Owner, tokens: list[int], cache: Any) -> None:
+        with self._lock:
+            self._idle.append(_Conversation(owner, tokens[: cache.get_seq_length()], cache, time.monotonic()))
+            surplus = [one for one in self._idle if one.owner == owner][:-_OF_OWNER_MAX]
+            self._idle = [one for one in self._idle if one not in surplus][-_ALL_MAX:]
+
+    def drop_idle(self, seconds: float = IDLE_SECONDS) -> bool:
+        """Whether there were any."""
+        with self._lock:
+            before, since = len(self._idle), time.monotonic() - seconds
+            self._idle = [one for one in self._idle if one.ended > since]
+            return len(self._idle) < before
+
+
+def _shared_length(one: list[int], other: list[int]) -> int:
+    differences = (at for at, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
+    return next(differences, min(len(one), len(other)))
