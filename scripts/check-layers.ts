@@ -61,7 +61,7 @@ const shellFiles = [
   'features/tables/src/table-file.ts',
   'features/tables/src/table-of-rows.ts',
   'features/tables/src/workbook-table.ts',
-  'features/learning/src/own-model/transfer/unnamed-file.ts',
+  'features/learning/src/transfer/unnamed-file.ts',
   'features/learning/src/tables/training/row-store.ts',
 ]
 

@@ -120,7 +120,7 @@ const publicComparisons: Readonly<Record<string, string>> = {
     'the nonce and the registers of a quote, which travel openly',
   'features/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
   'features/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
-  'features/learning/src/own-model/transfer/copies.ts': 'weights that the receiver gets anyway',
+  'features/learning/src/transfer/copies.ts': 'weights that the receiver gets anyway',
   'features/learning/src/own-model/update-guard.ts': 'the digest of a model that all workers get',
   'features/learning/src/prio3/prio3-sum-vec.ts': 'a seed that both servers know',
   'features/learning/src/secure-aggregation/aggregation.ts': 'public keys',

@@ -12,16 +12,16 @@ import {
   trainingMetricsMax,
   workerMetricsMax,
 } from '../limits.ts'
+import { AnswerTimer } from '../rounds/answer-timer.ts'
 import { returnMs } from '../rounds/deadline.ts'
 import { type OnTurn, turnEnd } from '../rounds/events.ts'
 import { aggregationOf, collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
 import { aggregationActions } from '../secure-aggregation/messages.ts'
-import { AnswerTimer } from './answer-timer.ts'
+import type { ArrivingFile } from '../transfer/arriving-file.ts'
 import { encodeSubject, hidingActions } from './hiding.ts'
 import { ModelPieces } from './model-pieces.ts'
 import type { ModelStep, StepKind } from './model-step.ts'
 import type { UploadTerms } from './model-transfers.ts'
-import type { ArrivingFile } from './transfer/arriving-file.ts'
 
 const answerMsMin = 60_000
 /** A masked vector gets the time that it needs on a line of 100 kB/s. */

@@ -3,6 +3,8 @@
 
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
 import { decodeSafetensors, encodeSafetensors, type Tensor } from '../tensors/safetensors.ts'
+import { hashOf, type StoredFile } from '../transfer/arriving-file.ts'
+import { type Copy, copiesOf, isSame } from '../transfer/copies.ts'
 import { trainedPart } from './frozen.ts'
 import type { Tensors } from './model.ts'
 import { ModelAverage } from './model-average.ts'
@@ -12,8 +14,6 @@ import { withUsableVariances } from './model-statistics.ts'
 import { withTies } from './model-ties.ts'
 import { faultOfValues, type UpdateRefusal } from './model-update.ts'
 import { sizeOf, valuesOf, withValues } from './tensor-values.ts'
-import { hashOf, type StoredFile } from './transfer/arriving-file.ts'
-import { type Copy, copiesOf, isSame } from './transfer/copies.ts'
 import { type PieceReader, piecesOf, readerOf } from './update-pieces.ts'
 
 /** Fewer lost changes in a piece say nothing. */

@@ -7,6 +7,7 @@ import { aggregationMembersMin } from '../limits.ts'
 import type { Member } from '../rounds/roster.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import { inTurns } from '../secure-aggregation/long-work.ts'
+import { UnnamedFiles } from '../transfer/unnamed-file.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
@@ -19,7 +20,6 @@ import type { ModelWorkers, RoundInput } from './model-workers.ts'
 import { type LastSum, narrowLength, readNarrowSum, unitFor } from './narrow-sum.ts'
 import { RoundUpdates, type WorkerUpdate } from './round-updates.ts'
 import type { Figures } from './site-figures.ts'
-import { UnnamedFiles } from './transfer/unnamed-file.ts'
 
 type StepsOptions = Pick<ModelCoordinatorOptions, 'plan' | 'folder' | 'clock' | 'signal'> & {
   readonly aggregate?: Aggregate

@@ -13,11 +13,11 @@ import { encodeSafetensors } from '../tensors/safetensors.ts'
 import { frozenIn, trainedPart } from './frozen.ts'
 import { modelOf, type Tensors, tensorsFromFile, tensorsOf } from './model.ts'
 import { bitsOf, ChangeCompressor, compressionKey } from './model-compression.ts'
+import { ModelLine, type Outgoing, refusedUpdate, shown } from './model-line.ts'
 import { ownUpdate } from './model-update.ts'
 import type { ModelTask, ModelWorkerOptions } from './model-worker-options.ts'
 import { valuesIn } from './round-values.ts'
 import { trainPrefix } from './site-figures.ts'
-import { ModelLine, type Outgoing, refusedUpdate, shown } from './transfer/model-line.ts'
 import type { Release, UpdateGuard } from './update-guard.ts'
 
 const progressMsMin = 1_000

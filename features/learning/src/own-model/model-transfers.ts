@@ -5,12 +5,12 @@ import { type Clock, describeError, MyelinError } from '@myelin/base'
 import { count } from '@myelin/base/check'
 import type { Agent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
+import { ArrivingFile } from '../transfer/arriving-file.ts'
+import { areCopies } from '../transfer/copies.ts'
+import { FileStream, type SessionStream, streamTypes } from '../transfer/file-stream.ts'
+import type { UnnamedFiles } from '../transfer/unnamed-file.ts'
 import type { GlobalModel } from './global-model.ts'
 import type { ModelEvent } from './model-events.ts'
-import { ArrivingFile } from './transfer/arriving-file.ts'
-import { areCopies } from './transfer/copies.ts'
-import { FileStream, type SessionStream, streamTypes } from './transfer/file-stream.ts'
-import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
 /** A transfer that takes longer is reported so often. */
 const reportMs = 2_000

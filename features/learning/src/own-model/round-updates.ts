@@ -3,11 +3,11 @@
 
 import type { AgentId } from '@myelin/identity'
 import { modelSmallBytesMax } from '../limits.ts'
+import { ArrivingFile } from '../transfer/arriving-file.ts'
+import type { UnnamedFiles } from '../transfer/unnamed-file.ts'
 import { isMetric } from './metric-means.ts'
 import type { CountedUpdate } from './model-arithmetic.ts'
 import type { Figures } from './site-figures.ts'
-import { ArrivingFile } from './transfer/arriving-file.ts'
-import type { UnnamedFiles } from './transfer/unnamed-file.ts'
 
 interface Accepted {
   readonly file: ArrivingFile

@@ -5,6 +5,7 @@ import { describeError, emptyBytes } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { updateAnswer } from '../rounds/roster.ts'
+import type { ArrivingFile } from '../transfer/arriving-file.ts'
 import type { GlobalModel } from './global-model.ts'
 import { decodeNames, decodeUnusable, hidingActions } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
@@ -18,7 +19,6 @@ import type { UploadTerms } from './model-transfers.ts'
 import { faultOfHead, type UpdateRefusal } from './model-update.ts'
 import { RoundUpdates } from './round-updates.ts'
 import { trainMetricsIn } from './site-figures.ts'
-import type { ArrivingFile } from './transfer/arriving-file.ts'
 
 /** What the workers say to a plan of so many rounds. */
 export class PlanAnswers {

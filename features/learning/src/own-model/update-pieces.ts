@@ -9,12 +9,12 @@ import {
   type TensorPlace,
   tensorTypes,
 } from '../tensors/safetensors.ts'
+import type { StoredFile } from '../transfer/arriving-file.ts'
+import { unnamedReader } from '../transfer/unnamed-file.ts'
 import { differenceOf, type Tensors } from './model.ts'
 import { bitsOf, compressionKey } from './model-compression.ts'
 import { type UpdateRefusal, unreadable } from './model-update.ts'
 import { isFloat, sizeOf, valuesOf } from './tensor-values.ts'
-import type { StoredFile } from './transfer/arriving-file.ts'
-import { unnamedReader } from './transfer/unnamed-file.ts'
 
 /** So many values of all workers fit the cache of a processor. */
 export const pieceValues = 512 * blockValues

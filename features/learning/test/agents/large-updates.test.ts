@@ -20,11 +20,11 @@ import {
 } from '@myelin/learning'
 import { createAgent } from '@myelin/node'
 import * as fc from 'fast-check'
-import { ArrivingFile, hashOf } from '../../src/own-model/transfer/arriving-file.ts'
-import { areCopies, copiesOf, foundIn } from '../../src/own-model/transfer/copies.ts'
-import { FileStream, type SessionStream } from '../../src/own-model/transfer/file-stream.ts'
-import { ModelLine } from '../../src/own-model/transfer/model-line.ts'
-import { UnnamedFiles } from '../../src/own-model/transfer/unnamed-file.ts'
+import { ModelLine } from '../../src/own-model/model-line.ts'
+import { ArrivingFile, hashOf } from '../../src/transfer/arriving-file.ts'
+import { areCopies, copiesOf, foundIn } from '../../src/transfer/copies.ts'
+import { FileStream, type SessionStream } from '../../src/transfer/file-stream.ts'
+import { UnnamedFiles } from '../../src/transfer/unnamed-file.ts'
 import { modelOfShapes, plus } from './virtual-training.ts'
 
 const slow = { tags: ['slow'] }

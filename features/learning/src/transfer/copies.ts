@@ -3,7 +3,7 @@
 
 import { Buffer } from 'node:buffer'
 import { count } from '@myelin/base/check'
-import { layoutOf, type TensorPlace } from '../../tensors/safetensors.ts'
+import { layoutOf, type TensorPlace } from '../tensors/safetensors.ts'
 
 /** So many bytes from `at` on are those from `from` on, in the file itself or in the base. */
 export type Copy = readonly [at: number, length: number, from: number, source: 'file' | 'base']

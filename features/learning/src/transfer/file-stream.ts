@@ -9,7 +9,7 @@
 
 import { concatBytes, emptyBytes, mib, utf8Decode } from '@myelin/base'
 import type { Agent } from '@myelin/fabric'
-import { LearningError } from '../../errors.ts'
+import { LearningError } from '../errors.ts'
 import type { ArrivingFile } from './arriving-file.ts'
 import type { Copy } from './copies.ts'
 

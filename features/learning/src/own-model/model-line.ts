@@ -6,16 +6,16 @@ import { count } from '@myelin/base/check'
 import type { Agent, WorkerAgent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
-import { demand, LearningError } from '../../errors.ts'
+import { demand, LearningError } from '../errors.ts'
 import {
   modelFileBytesMax,
   modelInlineBytesMax,
   modelMessageBytesMax,
   modelPieceBytes,
-} from '../../limits.ts'
-import { ArrivingFile, hashOf } from './arriving-file.ts'
-import { areCopies, type Copy, copiesOf, foundIn } from './copies.ts'
-import { broken, FileStream, streamTypes } from './file-stream.ts'
+} from '../limits.ts'
+import { ArrivingFile, hashOf } from '../transfer/arriving-file.ts'
+import { areCopies, type Copy, copiesOf, foundIn } from '../transfer/copies.ts'
+import { broken, FileStream, streamTypes } from '../transfer/file-stream.ts'
 
 /** How long a message with weights may take on a slow line. */
 const stallMs = 600_000
