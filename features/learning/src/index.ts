@@ -41,11 +41,6 @@ export {
   swarmModel,
   testDigits,
 } from './digits/plan.ts'
-export {
-  type LeadershipEvent,
-  runReplicatedCoordinator,
-  type TrainingCluster,
-} from './digits/replicated-coordinator.ts'
 export type { BudgetEntry } from './digits/swarm-budget.ts'
 export {
   runSwarmCoordinator,
@@ -82,7 +77,6 @@ export {
   edgeInputs,
   idxBytesMax,
   networkParametersMax,
-  robustMembersMin,
   shardCountMax,
   updateWeightRmsMax,
 } from './limits.ts'
@@ -163,6 +157,7 @@ export {
 } from './sessions/federated-session.ts'
 export { ServerOptimiser, type Strategy, strategies } from './sessions/server-optimiser.ts'
 export { partitionByLabel, partitionIid, shardRange } from './shard.ts'
+export type { TrainingCluster } from './standby/training-cluster.ts'
 export type { StatementSigner } from './statement-signer.ts'
 export { networkFromFile, networkToFile } from './tensors/network-file.ts'
 export { networkToOnnx } from './tensors/onnx-file.ts'

@@ -86,6 +86,8 @@ export const modelFileBytesMax = 2 ** 31 - 1
 export const modelInlineBytesMax = 64 * 1024
 /** Beyond this size, a coordinator keeps updates on disk and computes in a thread. */
 export const modelSmallBytesMax = 4 * mib
+/** A larger checkpoint does not enter the log of a cluster, but goes to the standby coordinators as a file. */
+export const clusterValueBytesMax: number = mib
 /** How often a worker may begin one task anew, each time after it was started again. */
 export const taskStartsMax = 5
 /** The most values that a program gives a round, and the most characters of a name and of a text. */
@@ -107,8 +109,6 @@ export const metricValueMax = 1e100
 export const sharesMax = 255
 /** The fewest members of one secure aggregation. With two, each would learn the other's update. */
 export const aggregationMembersMin = 3
-/** Three groups are the fewest of which one may be wrong. */
-export const robustMembersMin = 3 * aggregationMembersMin
 /** The most layers that an agent computes for others at once. */
 export const stagesServedMax = 64
 /** The most examples of a batch that a stage keeps. */

@@ -107,7 +107,10 @@ test('the user hears that a round waits for its only worker', async () => {
 test('the command refuses privacy that it could not give', async () => {
   const planOf = (given: object) => withModelPrivacy(modelPlanOf(given), given)
   await assert.rejects(planOf({ private: true, agents: '2' }), /--private needs --agents 3 or more/)
-  await assert.rejects(planOf({ private: true, average: 'median' }), /--average needs single/)
+  await assert.rejects(
+    planOf({ private: true, average: 'median' }),
+    /--private with --average median needs --agents 9/,
+  )
   await assert.rejects(planOf({ clip: '2' }), /--clip needs --epsilon/)
   await assert.rejects(planOf({ epsilon: '8', 'noise-by': 'tree' }), /leave out --noise-by/)
 })

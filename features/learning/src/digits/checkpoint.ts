@@ -65,10 +65,6 @@ export async function loadCheckpoint(
   return isWhole && weights.ok ? { weights: weights.value, rounds } : undefined
 }
 
-export async function dropCheckpoint(store: Store): Promise<void> {
-  await store.delete(checkpointPath)
-}
-
 /** Tells one training from another. */
 export function planDigest(plan: SwarmPlan): Uint8Array {
   return createHash('sha256').update(JSON.stringify(plan)).digest()

@@ -6,9 +6,10 @@ import { describeError, err, ok, type Random, type Result, sleep } from '@myelin
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import { weightsToBytes } from '../federated.ts'
-import { aggregationMembersMin, changeRange, robustMembersMin } from '../limits.ts'
+import { changeRange } from '../limits.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
 import { readNoisySum, summedValues } from '../privacy/summed-gradients.ts'
+import { areEnoughSums, groupsOf, maskedWorkersMin } from '../robust/groups.ts'
 import { combineRobustly } from '../robust/rules.ts'
 import { deadlineMs } from '../rounds/deadline.ts'
 import type { SentUpdate } from '../rounds/events.ts'
@@ -83,7 +84,7 @@ export class PrivateRounds implements RoundTrainer {
   }
 
   get #membersMin(): number {
-    return this.#parts.plan.rule === undefined ? aggregationMembersMin : robustMembersMin
+    return maskedWorkersMin(this.#parts.plan.rule)
   }
 
   #members(cohort: readonly AgentId[]): readonly AgentId[] {
@@ -115,16 +116,14 @@ export class PrivateRounds implements RoundTrainer {
       examplesMax: shard.end - shard.start + 1,
     })
     const startedMs = clock.monotonicMs()
-    const groups = this.#groups(members)
+    const groups = groupsOf(members, plan.rule)
     const sums = await Promise.all(
       groups.map((workers) => this.#aggregate(new Aggregation(terms()), tasks, workers)),
     )
     const updates = sums.flatMap((sum) => (sum.ok ? [sum.value] : []))
     const failed = sums.find((sum) => !sum.ok)
-    // Half of the groups would be too few for a robust rule, and of two sums it cannot tell the wrong one.
-    const isFew =
-      2 * updates.length <= sums.length || updates.length < robustMembersMin / aggregationMembersMin
-    if (failed !== undefined && isFew) return failed
+    const counts = { groups: sums.length, usable: updates.length, spoiled: 0 }
+    if (failed !== undefined && !areEnoughSums(counts, plan.rule)) return failed
     this.#tookMs = clock.monotonicMs() - startedMs
     const { rule } = plan
     const changes = updates.map(({ change }) => change)
@@ -135,21 +134,6 @@ export class PrivateRounds implements RoundTrainer {
       weights.map((weight, at) => weight + change[at]!)
     const sent = updates.flatMap((update) => update.sent)
     return ok({ weights: next, updates: sent.length, sent })
-  }
-
-  /**
-   * One group, or several small ones for a robust rule, which then compares their sums. They are drawn
-   * anew in each round.
-   */
-  #groups(workers: readonly AgentId[]): (readonly AgentId[])[] {
-    if (this.#parts.plan.rule === undefined) return [workers]
-    const count = Math.floor(workers.length / aggregationMembersMin)
-    const chances = new Uint32Array(workers.length)
-    this.#parts.random.fill(new Uint8Array(chances.buffer))
-    const drawn = workers.map((_, at) => at).sort((a, b) => chances[a]! - chances[b]!)
-    return Array.from({ length: count }, (_, group) =>
-      drawn.filter((_at, place) => place % count === group).map((at) => workers[at]!),
-    )
   }
 
   async #aggregate(

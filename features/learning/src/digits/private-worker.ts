@@ -2,6 +2,7 @@
 // masked updates. If the coordinator begins another aggregation, the worker gives the old one up.
 
 import type { Clock, Random } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import { type Agent, type Received, Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
@@ -9,7 +10,8 @@ import { datasetExamplesMax, networkParametersMax } from '../limits.ts'
 import { isGradientTask } from '../privacy/gradient-request.ts'
 import { hideGradient } from '../privacy/summed-gradients.ts'
 import { quorumOf } from '../quorum.ts'
-import { type ReceiptChecker, receiptAction } from '../receipts/receipt-checker.ts'
+import type { ReceiptChecker } from '../receipts/receipt-checker.ts'
+import { receiptAction } from '../receipts/receipt-notice.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
 import {
   type AgreedTask,
@@ -74,7 +76,7 @@ export class PrivateWorker implements Disposable {
     const { action, body } = payload
     if (from !== this.#parts.coordinator()) throw new Refusal('this worker has another coordinator')
     if (action === receiptAction) {
-      this.#parts.receipts.take(message)
+      this.#parts.receipts.take(payload)
       return undefined
     }
     const step = stepOf(action)
@@ -101,7 +103,11 @@ export class PrivateWorker implements Disposable {
     const sent = mask(vector)
     const seconds = (clock.monotonicMs() - startedMs) / 1000
     onEvent?.({ kind: 'task-finished', taskId, verdict: 'masked', seconds })
-    this.#parts.receipts.remember(sent, weights, coordinator)
+    this.#parts.receipts.remember({
+      commitment: sha256(sent),
+      before: sha256(weights),
+      coordinator,
+    })
     return sent
   }
 

@@ -113,11 +113,6 @@ export class SwarmBudget {
     return { round, isAllowed, epsilon, epsilonMax, delta, noise, sampling: samplingOf(this.#plan) }
   }
 
-  /** Removes the account of a training that has ended. */
-  async drop(): Promise<void> {
-    await this.#writeMutex.run(() => this.#store.delete(accountPath(this.#plan)))
-  }
-
   #load(): Promise<LoadedAccount<{ readonly round: number; readonly steps: number }> | undefined> {
     return loadAccount(this.#store, {
       key: accountPath(this.#plan),

@@ -1,61 +1,46 @@
 // The task of digits. In each round the workers train the network, which the coordinator then measures on digits
 // that no worker trained on. `TaskRounds` and `PrivateRounds` are the two ways of training a round.
 
-import {
-  type Clock,
-  err,
-  type Logger,
-  ok,
-  type Random,
-  type Result,
-  type Store,
-} from '@myelin/base'
+import { err, ok, type Random, type Result } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
-import { type Agent, Coordinator } from '@myelin/fabric'
+import { Coordinator } from '@myelin/fabric'
 import { publicKeyOf } from '@myelin/identity'
+import {
+  type CoordinatorParts,
+  runCoordinator,
+  type Training,
+} from '../coordination/coordinator.ts'
 import type { Dataset } from '../dataset.ts'
 import { checkOptions, LearningError } from '../errors.ts'
 import { evaluate } from '../evaluation.ts'
 import { finiteOr, weightsToBytes } from '../federated.ts'
 import { type Network, networkFromWeights } from '../network.ts'
-import { receiptAction, receiptMessage } from '../receipts/receipt-checker.ts'
+import { receiptAction, receiptMessage } from '../receipts/receipt-notice.ts'
 import { issueReceipts } from '../receipts/round-receipt.ts'
 import { demandDefences } from '../rounds/defences.ts'
-import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
+import { type RoundAttempt, trafficMeter } from '../rounds/engine.ts'
 import type { OnTurn, RoundResult, SwarmEvent } from '../rounds/events.ts'
-import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
 import { Roster } from '../rounds/roster.ts'
 import { ServerOptimiser } from '../sessions/server-optimiser.ts'
-import type { StatementSigner } from '../statement-signer.ts'
-import { dropCheckpoint, loadCheckpoint, saveCheckpoint } from './checkpoint.ts'
+import { checkpointPath, loadCheckpoint, saveCheckpoint } from './checkpoint.ts'
 import { fitInputs } from './edges.ts'
 import { findSecondServer } from './halved-updates.ts'
 import { firstNetwork, type SwarmPlan } from './plan.ts'
 import { PrivateRounds, privateAttemptsMax } from './private-rounds.ts'
 import type { RoundTrainer, TrainedRound } from './round-trainer.ts'
-import { type BudgetEntry, SwarmBudget, samplingOf } from './swarm-budget.ts'
+import { accountPath, type BudgetEntry, SwarmBudget, samplingOf } from './swarm-budget.ts'
 import { TaskRounds } from './task-rounds.ts'
 
 /** Options of `runSwarmCoordinator`. */
-export interface SwarmCoordinatorOptions {
-  /** The agent that coordinates the training. */
-  readonly agent: Agent
-  readonly clock: Clock
-  readonly logger: Logger
+export interface SwarmCoordinatorOptions extends CoordinatorParts {
   /** Needed for private rounds. */
   readonly random?: Random
-  /** Signs a receipt for each round, with which the workers check that their updates counted. */
-  readonly signer?: StatementSigner
-  /** Keeps the checkpoints, and the account of a training with a privacy budget. */
-  readonly store: Store
   /** The training to run. */
   readonly plan: SwarmPlan
   /** Examples that no worker trains on, for measuring the network. */
   readonly test: Dataset
-  /** Stops the training when it aborts. */
-  readonly signal: AbortSignal
   /** How long the first round waits for the next worker, until all are there, in ms. */
   readonly gatherMs?: number
   /** The ε that an earlier run of this training has reported. The account begins with no less. */
@@ -97,6 +82,7 @@ const coordinatorRules: OptionRules<SwarmCoordinatorOptions> = {
   logger: is.object,
   random: is.object,
   signer: is.object,
+  cluster: is.object,
   store: is.object,
   plan: is.object,
   test: is.object,
@@ -118,11 +104,26 @@ type Report = TrainedRound & { readonly before: Float32Array }
 export async function runSwarmCoordinator(options: SwarmCoordinatorOptions): Promise<SwarmOutcome> {
   checkOptions('runSwarmCoordinator', options, coordinatorRules)
   demandDefences('digits', options.plan, options.random)
-  using training = new SwarmTraining(options)
-  return await training.run()
+  const { plan } = options
+  const keys = [checkpointPath, ...(plan.privacy === undefined ? [] : [accountPath(plan)])]
+  return await runCoordinator<Report, SwarmOutcome>(options, {
+    rounds: plan.rounds,
+    terms: plan,
+    keys,
+    hasBudget: plan.privacy !== undefined,
+    onEvent: (event) => options.onEvent?.(event),
+    open: async (store, signal) => new SwarmTraining({ ...options, store, signal }),
+    // Its workers outlast a training.
+    isFinal: () => false,
+    summaryOf: (outcome) => outcome,
+    adopt: async (_store, outcome) => outcome as SwarmOutcome,
+    discard: async (store) => {
+      for (const key of keys) await store.delete(key)
+    },
+  })
 }
 
-class SwarmTraining implements RoundTask<Report>, Disposable {
+class SwarmTraining implements Training<Report, SwarmOutcome> {
   readonly #options: SwarmCoordinatorOptions
   readonly #coordinator: Coordinator
   readonly #roster: Roster
@@ -176,16 +177,21 @@ class SwarmTraining implements RoundTask<Report>, Disposable {
     )
   }
 
-  async run(): Promise<SwarmOutcome> {
-    const { plan, store, signal } = this.#options
-    await runRounds(this, { rounds: plan.rounds, signal, tell: (event) => this.#tell(event) })
+  get coordinator(): Coordinator {
+    return this.#coordinator
+  }
+
+  /** The second server serves other trainings, too. */
+  get keepsWorkers(): boolean {
+    return this.#options.plan.hasSecondServer === true
+  }
+
+  receiptOf(): undefined {
+    return undefined
+  }
+
+  async finish(): Promise<SwarmOutcome> {
     await this.#options.onNetwork?.(this.#network)
-    // The second server serves other trainings, too.
-    if (plan.hasSecondServer !== true)
-      await dismissWorkers(this.#coordinator, this.#rounds.length, this.#options)
-    // These come last, because a start without them is another training.
-    await dropCheckpoint(store)
-    await this.#budget?.drop()
     const accuracy = this.#rounds.at(-1)?.accuracy ?? 0
     return {
       accuracy,
@@ -230,7 +236,7 @@ class SwarmTraining implements RoundTask<Report>, Disposable {
     return this.#budget === undefined ? {} : { epsilon: this.#budget.spent }
   }
 
-  [Symbol.dispose](): void {
+  async [Symbol.asyncDispose](): Promise<void> {
     this.#resources.dispose()
   }
 

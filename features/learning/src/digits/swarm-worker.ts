@@ -3,6 +3,7 @@
 
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
+import { sha256 } from '@myelin/crypto'
 import {
   type Agent,
   type BackoffOptions,
@@ -13,6 +14,7 @@ import {
 import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
 import { ErrorFeedback } from '../compression/error-feedback.ts'
+import { farewellKind } from '../coordination/farewell.ts'
 import type { Dataset } from '../dataset.ts'
 import { checkOptions, demand, LearningError } from '../errors.ts'
 import { digitClasses } from '../limits.ts'
@@ -21,7 +23,6 @@ import { isGradientTask } from '../privacy/gradient-request.ts'
 import type { PrivacyBudget } from '../privacy/ledger.ts'
 import { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
-import { farewellKind } from '../rounds/farewell.ts'
 import { identityOf, KeptResults } from '../rounds/kept-results.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import { TaskAccount } from '../task-account.ts'
@@ -216,7 +217,11 @@ async function sendUpdate(
   const [[length = 0] = []] = encoded.shapes
   // A correction may follow the weights.
   const weights = body.subarray(0, length * Float32Array.BYTES_PER_ELEMENT)
-  options.receipts?.remember(neuralUpdate.data, weights, coordinator)
+  options.receipts?.remember({
+    commitment: sha256(neuralUpdate.data),
+    before: sha256(weights),
+    coordinator,
+  })
   const answer = await agent.request(coordinator, 'neural-update', neuralUpdate, { signal })
   const verdict =
     answer.type === 'coordination' ? (answer.payload as { action: string }).action : answer.type

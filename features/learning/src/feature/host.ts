@@ -7,7 +7,7 @@ import type { SecurityLog } from '@myelin/guard'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { AgentId, TrustStore } from '@myelin/identity'
 import type { StatusUpdate } from '@myelin/wire'
-import type { TrainingCluster } from '../digits/replicated-coordinator.ts'
+import type { TrainingCluster } from '../standby/training-cluster.ts'
 
 export interface TrainingHost extends CommandHost {
   /** Refuses to bypass the requirements of the folder's agent, unless the new one `isLocal`: it meets no peer of others. */
@@ -54,7 +54,6 @@ interface TrainingAgentOptions extends MeshSettings {
 interface CoordinatorCluster extends TrainingCluster {
   readonly isMember: boolean
   start(founders: readonly AgentId[]): Promise<unknown>
-  status(): Promise<{ readonly members: { readonly voters: readonly string[] } }>
   change(changes: readonly { readonly kind: 'voter'; readonly node: AgentId }[]): Promise<unknown>
 }
 

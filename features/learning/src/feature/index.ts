@@ -18,6 +18,7 @@ const files: typeof trainingFiles = [
   'report.json',
   'myelin-site-figures.json',
   'myelin-experiment.json',
+  'myelin-replicas',
 ]
 const workers: typeof workersFolder = 'own-workers'
 const progress: typeof progressFile = 'myelin-training.json'

@@ -23,4 +23,5 @@ export const trainingFiles = [
   'report.json',
   'myelin-site-figures.json',
   experimentFile,
+  'myelin-replicas',
 ] as const

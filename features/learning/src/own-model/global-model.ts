@@ -49,8 +49,10 @@ export class GlobalModel implements AsyncDisposable {
     return trainedPart(this.tensors, new Set(this.#plan.frozen))
   }
 
-  /** Call it once, before all else. `stored` replaces the first weights. */
+  /** Call it before all else, and again after it was disposed. `stored` replaces the first weights. */
   async open(stored: Tensors | undefined): Promise<void> {
+    this.isClosed = false
+    this.#hashed = undefined
     if (stored !== undefined) [this.file, this.tensors] = fileOf(stored, this.#metadata, this.file)
     const workerData = { file: this.file, plan: this.#plan }
     try {
@@ -75,7 +77,7 @@ export class GlobalModel implements AsyncDisposable {
   }
 
   /** `memory` holds the updates, and may be empty afterwards. */
-  async combine(updates: readonly CountedUpdate[], memory?: ArrayBuffer): Promise<void> {
+  async combine(updates: readonly CountedUpdate[], memory?: ArrayBuffer[]): Promise<void> {
     this.version = await this.#run('combine', { updates, base: this.version.hash }, memory)
     this.#hashed = undefined
   }
@@ -99,9 +101,8 @@ export class GlobalModel implements AsyncDisposable {
   async #run<Name extends keyof ModelArithmetic>(
     task: Name,
     input: Parameters<ModelArithmetic[Name]>[0],
-    memory?: ArrayBuffer,
+    transfer: ArrayBuffer[] = [],
   ): Promise<ReturnType<ModelArithmetic[Name]>> {
-    const transfer = memory === undefined ? [] : [memory]
     if (this.#here === undefined) return await this.#thread!.run(task, input, { transfer })
     return this.#here[task](input as never) as ReturnType<ModelArithmetic[Name]>
   }

@@ -15,6 +15,8 @@ import type { LastSum } from './narrow-sum.ts'
 export const modelCheckpointPath = 'model.safetensors'
 
 const sitesPath = 'myelin-site-figures.json'
+/** The keys of a checkpoint in a store. */
+export const modelCheckpointKeys: readonly string[] = [modelCheckpointPath, sitesPath]
 const roundsKey = 'myelin.rounds'
 const workersKey = 'myelin.workers'
 const sumKey = 'myelin.last-sum'

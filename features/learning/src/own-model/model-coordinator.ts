@@ -2,19 +2,22 @@
 // steps. In the first one, every worker trains the weights on its own data, and the coordinator averages them. In
 // the second one, every worker measures the new weights. The coordinator needs neither data nor a model.
 
-import { err, ok, type Result, sleep, withDeadline } from '@myelin/base'
+import { err, hexDecode, ok, type Result, withDeadline } from '@myelin/base'
+import type { Coordinator } from '@myelin/fabric'
+import { runCoordinator, type Training } from '../coordination/coordinator.ts'
 import { checkOptions, demand, LearningError } from '../errors.ts'
 import type { PrivacyUse } from '../privacy/ledger.ts'
+import { usesKey } from '../privacy/worker-uses.ts'
+import type { ReceiptTerms } from '../receipts/receipt-notice.ts'
 import { returnMs } from '../rounds/deadline.ts'
-import { type RoundAttempt, type RoundTask, runRounds, trafficMeter } from '../rounds/engine.ts'
+import { type RoundAttempt, trafficMeter } from '../rounds/engine.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
-import { dismissWorkers } from '../rounds/farewell.ts'
 import { gather } from '../rounds/gather.ts'
 import { TaskAccount } from '../task-account.ts'
 import { GlobalModel } from './global-model.ts'
 import { modelOf, type Tensors, tensorsOf } from './model.ts'
 import { budgetOf, coveredTasks, hidesWorkers, type TaskCounts, usesOf } from './model-budget.ts'
-import { loadModel, saveModel } from './model-checkpoint.ts'
+import { loadModel, modelCheckpointKeys, saveModel } from './model-checkpoint.ts'
 import type {
   ModelCoordinatorOptions,
   ModelEvent,
@@ -34,8 +37,6 @@ import { failure, type Reasons } from './worker-reasons.ts'
 const gatherMsDefault = 60_000
 /** The first worker may take so many times as long, since a person has to bring it a token. */
 const firstWorkerFactor = 60
-/** The answer to a refused worker needs a moment to leave. */
-const lastAnswerMs = 200
 /** How often a private round begins before the training gives up. */
 const attemptsMax = 3
 
@@ -68,13 +69,54 @@ type Outcome = Omit<ModelOutcome, 'model'> & { readonly tensors: Tensors }
 /** The same without further copies of the weights. It disposes of the model. */
 export async function trainModel(options: TrainingOptions, model: GlobalModel): Promise<Outcome> {
   checkPlan(options.plan, model.tensors, options.random)
-  const { signal, end } = options
-  const either = end === undefined ? signal : AbortSignal.any([signal, end])
-  await using training = new ModelTraining({ ...options, signal: either }, model)
-  return await training.run(signal)
+  const { plan, end, cluster } = options
+  const { rounds, quorum: _quorum, deadlineMs: _deadlineMs, ...lasting } = plan
+  return await runCoordinator(options, {
+    rounds,
+    end,
+    terms: { plan: lasting, shapes: [...model.tensors].map(([name, { shape }]) => [name, shape]) },
+    keys: [...modelCheckpointKeys, usesKey],
+    hasBudget: plan.privacy !== undefined,
+    onEvent: (event) => options.onEvent?.(event),
+    open: async (store, signal) => new ModelTraining({ ...options, store, signal }, model),
+    // What fails on one machine, such as its disk, may work for a standby.
+    isFinal: (error) => cluster === undefined || error instanceof LearningError,
+    summaryOf: ({ rejected }) => rejected,
+    adopt: (store, rejected) => storedOutcome({ ...options, store }, model, Number(rejected)),
+  })
 }
 
-class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
+/** Announces the rounds that another coordinator has led. */
+async function storedOutcome(
+  options: TrainingOptions,
+  model: GlobalModel,
+  rejected: number,
+): Promise<Outcome> {
+  const saved = await loadModel(options.store, model.tensors, options.logger)
+  const { tensors = model.tensors, rounds = [] } = saved ?? {}
+  for (const result of rounds)
+    await announceRound(options, result, result === rounds.at(-1) ? tensors : undefined)
+  return { tensors, rounds, rejected }
+}
+
+/** Only the last finished round has its `tensors`. */
+async function announceRound(
+  { onRound, onEvent }: TrainingOptions,
+  result: ModelRound,
+  tensors: Tensors | undefined,
+): Promise<void> {
+  let current = tensors
+  const weights = () => {
+    const advice = `the weights of round ${result.round} are gone; take them before onRound ends`
+    demand(current !== undefined, 'LEARNING_OPTION_INVALID', advice)
+    return modelOf(current)
+  }
+  if (current !== undefined) await onRound?.(result, weights)
+  current = undefined
+  onEvent?.({ kind: 'model-measured', ...result })
+}
+
+class ModelTraining implements Training<ModelRound, Outcome> {
   readonly #options: TrainingOptions
   readonly #workers: ModelWorkers
   readonly #steps: ModelSteps
@@ -87,6 +129,8 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
   #reasons: Reasons = []
   #rounds: readonly ModelRound[] = []
   #values: { readonly round: number; readonly values: TaskParameters } | undefined
+  /** What the receipt of the last round names. */
+  #trained: Pick<ReceiptTerms, 'before' | 'sent'> | undefined
   #hasLostChanges = false
 
   constructor(options: TrainingOptions, model: GlobalModel) {
@@ -113,25 +157,23 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     this.#options.onEvent?.(event)
   }
 
-  async run(signal: AbortSignal): Promise<Outcome> {
-    const { coordinator, roster } = this.#workers
-    const { clock, plan, end, signal: either } = this.#options
-    try {
-      await runRounds(this, { rounds: plan.rounds, signal: either, tell: this.#tell }).catch(
-        (error) => {
-          if (end?.aborted !== true || error !== end.reason) throw error
-        },
-      )
-    } catch (error) {
-      // After a stop, the workers wait for the training to go on.
-      if (signal.aborted) throw error
-      const failure = error instanceof LearningError ? error.message : 'the coordinator has failed'
-      await dismissWorkers(coordinator, this.done(), { clock, signal, failure })
-      await sleep(clock, lastAnswerMs, signal)
-      throw error
-    }
-    await dismissWorkers(coordinator, this.done(), { clock, signal })
-    return { tensors: this.#model.tensors, rounds: this.#rounds, rejected: roster.rejected }
+  get coordinator(): Coordinator {
+    return this.#workers.coordinator
+  }
+
+  async finish(): Promise<Outcome> {
+    const { rejected } = this.#workers.roster
+    return { tensors: this.#model.tensors, rounds: this.#rounds, rejected }
+  }
+
+  receiptOf({ round, epsilon = Number.POSITIVE_INFINITY }: ModelRound): ReceiptTerms {
+    const { privacy } = this.#options.plan
+    const sampling = privacy === undefined ? 'shuffled' : hidesWorkers(privacy) ? 'all' : 'poisson'
+    return { ...this.#trained!, round, after: this.#hash(), epsilon, sampling }
+  }
+
+  #hash(): Uint8Array {
+    return hexDecode(this.#model.version.hash)!
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -211,7 +253,9 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     const pay = async () => {
       for (const use of this.#unpaid() ?? []) await this.#account!.spend(use)
     }
+    const before = this.#hash()
     const trained = await this.#steps.train(await this.#inputOf(round), pay)
+    this.#trained = { before, sent: trained.sent ?? [] }
     this.#reasons = trained.step.reasons
     return trained.fault === undefined
       ? ok(await this.#measure(round, trained))
@@ -233,16 +277,9 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     })
   }
 
-  async announce(result: ModelRound): Promise<void> {
-    const weights = () => {
-      const mend = `the weights of round ${result.round} are gone; take them before onRound ends`
-      demand(isCurrent, 'LEARNING_OPTION_INVALID', mend)
-      return modelOf(this.#model.tensors)
-    }
-    let isCurrent = result.round === this.done()
-    if (isCurrent) await this.#options.onRound?.(result, weights)
-    isCurrent = false
-    this.#tell({ kind: 'model-measured', ...result })
+  announce(result: ModelRound): Promise<void> {
+    const isLast = result.round === this.done()
+    return announceRound(this.#options, result, isLast ? this.#model.tensors : undefined)
   }
 
   /** A round that is repeated keeps its values. */
@@ -280,7 +317,7 @@ class ModelTraining implements RoundTask<ModelRound>, AsyncDisposable {
     const lack =
       least === quorum
         ? `the quorum needs ${quorum} workers`
-        : 'a private round needs three workers'
+        : `a private round needs ${least === 3 ? 'three' : least} workers`
     const what = workers === 0 ? 'no worker is there' : lack
     const reasons = roster.members.flatMap(({ agent, absence }) =>
       absence === undefined ? [] : [[agent, absence.reason] as const],

@@ -1,8 +1,8 @@
 // What a training of your own model needs, reports and gives.
 
-import type { Clock, Logger, Random, Store } from '@myelin/base'
-import type { Agent } from '@myelin/fabric'
+import type { Random } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
+import type { CoordinatorParts } from '../coordination/coordinator.ts'
 import type { RobustRule } from '../robust/rules.ts'
 import type { SwarmEvent, TaskParameters } from '../rounds/events.ts'
 import type { Strategy } from '../sessions/server-optimiser.ts'
@@ -23,7 +23,7 @@ export interface ModelPlan {
   readonly deadlineMs?: number
   /** Lets workers send their change with fewer bits. It excludes `isPrivate` and `privacy`. */
   readonly compression?: ModelCompression
-  /** How updates are combined, if not by their mean. */
+  /** How updates are combined, if not by their mean. With `isPrivate`, these are the sums of small groups. */
   readonly rule?: RobustRule
   /** What becomes of the mean of a round, if it is not simply the next weights. */
   readonly strategy?: Strategy
@@ -31,7 +31,7 @@ export interface ModelPlan {
   readonly examplesMax?: number
   /** An update with a larger weight is refused. By default there is no bound. */
   readonly weightMax?: number
-  /** Whether the coordinator learns only sums over three workers or more. It excludes `rule` and both bounds. */
+  /** Whether the coordinator learns only sums over three workers or more. It excludes both bounds. */
   readonly isPrivate?: boolean
   /** With 32, masked updates after the first round are half as long, and changes have a much lower bound. */
   readonly sumBits?: 32 | 64
@@ -149,15 +149,9 @@ export interface ModelOutcome {
 }
 
 /** Options of `runModelCoordinator`. */
-export interface ModelCoordinatorOptions {
-  /** The agent that coordinates the training. */
-  readonly agent: Agent
-  readonly clock: Clock
-  readonly logger: Logger
+export interface ModelCoordinatorOptions extends CoordinatorParts {
   /** Names each secure aggregation. A private training needs it. */
   readonly random?: Random
-  /** Keeps the checkpoints, from which a training with the same tensors goes on. */
-  readonly store: Store
   readonly plan: ModelPlan
   /** The weights from which the training begins. */
   readonly model: Model
@@ -172,8 +166,6 @@ export interface ModelCoordinatorOptions {
   ) => TaskParameters | Promise<TaskParameters>
   /** Called when a round is stored. The training waits for it, and until then `weights` gives those of that round. */
   readonly onRound?: (result: ModelRound, weights: () => Model) => void | Promise<void>
-  /** Stops the training when it aborts. */
-  readonly signal: AbortSignal
   /** Called for each event of the training. */
   readonly onEvent?: (event: ModelEvent) => void
 }

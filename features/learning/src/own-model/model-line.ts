@@ -6,6 +6,7 @@ import { count } from '@myelin/base/check'
 import type { Agent, WorkerAgent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, TaskAssignment } from '@myelin/wire'
+import { shown } from '../coordination/work.ts'
 import { demand, LearningError } from '../errors.ts'
 import {
   modelFileBytesMax,
@@ -151,9 +152,4 @@ function tooLate({ refused, reason }: Readonly<Record<string, unknown>>): undefi
 export function refusedUpdate(reason: string, round?: number): LearningError {
   const update = round === undefined ? 'the update' : `the update of round ${round}`
   return new LearningError('LEARNING_WEIGHTS_INVALID', `${update} was refused: ${shown(reason)}`)
-}
-
-/** The text is the coordinator's. */
-export function shown(text: string): string {
-  return text.slice(0, 2_000).replace(/\p{C}/gu, ' ')
 }

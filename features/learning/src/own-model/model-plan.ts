@@ -2,7 +2,6 @@
 
 import { is, type OptionRules } from '@myelin/base/options'
 import { demand } from '../errors.ts'
-import { aggregationMembersMin } from '../limits.ts'
 import { demandDefences } from '../rounds/defences.ts'
 import { checkFrozen } from './frozen.ts'
 import type { Tensors } from './model.ts'
@@ -10,6 +9,7 @@ import { hidesWorkers } from './model-budget.ts'
 import { bitsOf, modelCompressions } from './model-compression.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
 import { checkTies } from './model-ties.ts'
+import { workersMin } from './plan-check.ts'
 
 export const coordinatorRules: OptionRules<ModelCoordinatorOptions> = {
   agent: is.object,
@@ -17,6 +17,8 @@ export const coordinatorRules: OptionRules<ModelCoordinatorOptions> = {
   logger: is.object,
   random: is.object,
   store: is.object,
+  signer: is.object,
+  cluster: is.object,
   plan: is.object,
   model: is.object,
   gatherMs: is.number,
@@ -38,7 +40,7 @@ export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): voi
   check(isQuorum, `the quorum must be a whole number from 1 to the ${workers} workers`)
   check(deadlineMs === undefined || deadlineMs > 0, 'the deadline must be above 0')
   const { sample, serverRate = 1, noiseRatioMax = 1 } = plan
-  const least = Math.max(quorum ?? 1, isPrivate ? aggregationMembersMin : 1)
+  const least = workersMin(plan)
   check(
     sample === undefined || (Number.isInteger(sample) && sample >= least && sample <= workers),
     `the workers of a round must be a whole number from ${least} to ${workers}`,
@@ -47,9 +49,10 @@ export function checkPlan(plan: ModelPlan, model: Tensors, random: unknown): voi
   check(noiseRatioMax > 0, 'the bound on the noise must be above 0')
   const { sumBits = 64 } = plan
   check(sumBits === 32 || sumBits === 64, 'a masked sum can have 32 or 64 bits')
-  const isNarrowUsable = isPrivate === true && !hidesWorkers(privacy) && sample === undefined
-  const needs = 'a private training of all workers, without noise for whole workers'
-  check(sumBits === 64 || isNarrowUsable, `a sum of 32 bits needs ${needs}`)
+  const isNarrowUsable = isPrivate && !hidesWorkers(privacy) && (sample ?? plan.rule) === undefined
+  const needs =
+    'a private training of all workers, without a robust rule or noise for whole workers'
+  check(sumBits === 64 || isNarrowUsable === true, `a sum of 32 bits needs ${needs}`)
   if (compression === undefined) return
   const names = Object.keys(modelCompressions).join(', ')
   check(bitsOf(compression) !== undefined, `your own model can be compressed with ${names}`)

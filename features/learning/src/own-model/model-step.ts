@@ -138,6 +138,11 @@ export class ModelStep {
     }
   }
 
+  /** Takes back a result that has counted, because it is in no sum. The first reason stays. */
+  leaveOut(worker: AgentId, reason: string): void {
+    if (this.counted.delete(worker)) this.reasons.set(worker, reason)
+  }
+
   /** Notes the metrics that a worker has no usable number for, if any. Its other ones count. */
   lacks(worker: AgentId, metrics: readonly string[]): void {
     if (metrics.length === 0) return

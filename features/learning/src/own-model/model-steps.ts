@@ -1,17 +1,19 @@
 // The two steps of a round, in plain sight or as masked sums.
 
-import { withDeadline } from '@myelin/base'
+import { err, ok, type Result, withDeadline } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
 import { LearningError } from '../errors.ts'
-import { aggregationMembersMin } from '../limits.ts'
+import { areEnoughSums, groupsOf, maskedWorkersMin } from '../robust/groups.ts'
+import type { SentUpdate } from '../rounds/events.ts'
 import type { Member } from '../rounds/roster.ts'
+import type { CollectedSum } from '../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../secure-aggregation/fixed-point.ts'
 import { inTurns } from '../secure-aggregation/long-work.ts'
 import { UnnamedFiles } from '../transfer/unnamed-file.ts'
 import { changeWidth, metricWidth } from './hiding.ts'
 import { HeldResults } from './masked-sum.ts'
 import { MetricMeans } from './metric-means.ts'
-import { countOf, theTensor } from './model.ts'
+import { countOf, type Tensors, theTensor } from './model.ts'
 import { hidesWorkers } from './model-budget.ts'
 import { examplesOfSum, withSum } from './model-change.ts'
 import type { ModelCoordinatorOptions, ModelPlan } from './model-events.ts'
@@ -37,6 +39,8 @@ export interface Trained {
   readonly step: ModelStep
   /** Why the model has stayed as it was. It completes "round 3 …". */
   readonly fault?: string
+  /** The updates that went into the model. */
+  readonly sent?: readonly SentUpdate[]
   readonly loss?: number | undefined
   readonly sites?: Sites
 }
@@ -46,6 +50,14 @@ export interface Measured {
   readonly metrics: Readonly<Record<string, number>>
   readonly sites?: Sites
 }
+
+/** The mean weights of the workers in one masked sum, in the memory of that sum. */
+interface GroupMean extends CollectedSum {
+  readonly update: Tensors
+  readonly examples: number
+}
+
+const tooFew = 'has too few updates for a masked sum'
 
 export class ModelSteps implements AsyncDisposable {
   readonly #workers: ModelWorkers
@@ -72,7 +84,8 @@ export class ModelSteps implements AsyncDisposable {
     if (fault !== undefined) return { step, fault }
     await this.#combine(input, updates.counted)
     const isSilent = hidesWorkers(this.#plan.privacy)
-    return { step, loss: updates.loss, ...(!isSilent && { sites: updates.sites }) }
+    const { sent, loss } = updates
+    return { step, sent, loss, ...(!isSilent && { sites: updates.sites }) }
   }
 
   async measure(input: RoundInput): Promise<Measured> {
@@ -85,7 +98,7 @@ export class ModelSteps implements AsyncDisposable {
     return this.#disk[Symbol.asyncDispose]()
   }
 
-  async #combine(input: RoundInput, updates: readonly WorkerUpdate[], memory?: ArrayBuffer) {
+  async #combine(input: RoundInput, updates: readonly WorkerUpdate[], memory?: ArrayBuffer[]) {
     const { aggregate, clock, signal } = this.#options
     if (aggregate === undefined) return await input.model.combine(updates, memory)
     const { roster } = this.#workers
@@ -118,30 +131,56 @@ export class ModelSteps implements AsyncDisposable {
     const sumUnit = this.#workers.roster.present.every(isKnown) ? this.lastSum?.unit : undefined
     const values = { ...input.values, ...(sumUnit && { sumUnit }) }
     const step = await this.#workers.step({ ...input, values }, new HeldResults('train'))
-    const tooFew = { step, fault: 'has too few updates for a masked sum' }
-    const lack = step.counted.size < aggregationMembersMin ? tooFew.fault : this.#lackOf(step)
+    const { rule } = this.#plan
+    const lack = step.counted.size < maskedWorkersMin(rule) ? tooFew : this.#lackOf(step)
     if (lack !== undefined) return { step, fault: lack }
-    const isNoisy = hidesWorkers(this.#plan.privacy)
     const weights = countOf(model)
     const [length, width] = sumUnit ? [narrowLength(model), 1] : [weights + 1, changeWidth(weights)]
-    const sum = await this.#workers.sum(input.model, step, length, width, { pay })
-    const spoiled = (how: string) => ({ step, fault: `gave a spoiled sum (${how})` })
-    if (!sum.ok) return sum.fault === 'members_too_few' ? tooFew : spoiled(sum.fault)
-    const { examples, changed } = sumUnit
-      ? readNarrowSum(model, sum.value, sumUnit)
-      : { examples: examplesOfSum(sum.value, model), changed: withSum(model, sum.value) }
-    const most = isNoisy ? step.counted.size : Number.MAX_SAFE_INTEGER
-    if (!(Number.isInteger(examples) && examples >= step.counted.size && examples <= most))
-      return spoiled('its number of examples is impossible')
-    const { tensors, beyond } = await inTurns(changed, this.#options)
-    // Only noise can carry an honest mean beyond the range of its type.
-    if (beyond !== undefined && !isNoisy) return spoiled(`${theTensor(beyond)} is beyond its type`)
-    const fault = this.#lackOf(step)
+    const groups = groupsOf([...step.counted], rule)
+    const sums = await this.#workers.sums(step, groups, { length, width, pay })
+    const [means, faults] = [[] as GroupMean[], [] as string[]]
+    for (const [at, sum] of sums.entries()) {
+      const mean = sum.ok ? await this.#meanOf(model, sum.value, sumUnit) : sum
+      if (mean.ok) {
+        means.push(mean.value)
+        continue
+      }
+      faults.push(mean.fault === 'members_too_few' ? tooFew : `gave a spoiled sum (${mean.fault})`)
+      for (const worker of rule ? groups[at]! : [])
+        step.leaveOut(worker, `was in a group that ${faults.at(-1)}`)
+    }
+    const spoiled = sums.filter((sum) => sum.ok).length - means.length
+    const isEnough = areEnoughSums({ groups: groups.length, usable: means.length, spoiled }, rule)
+    const fault = isEnough ? this.#lackOf(step) : faults[0]
     if (fault !== undefined) return { step, fault }
-    await this.#combine(input, [{ update: tensors, examples }], sum.value.buffer as ArrayBuffer)
+    const updates = means.map(({ update, examples }) => ({ update, examples }))
+    await this.#combine(
+      input,
+      updates,
+      means.map(({ sum }) => sum.buffer as ArrayBuffer),
+    )
     if (this.#plan.sumBits === 32)
-      this.lastSum = { unit: unitFor(examples), workers: [...step.counted] }
-    return { step }
+      this.lastSum = { unit: unitFor(means[0]!.examples), workers: [...step.counted] }
+    return { step, sent: means.flatMap(({ sent }) => sent) }
+  }
+
+  async #meanOf(
+    model: Tensors,
+    collected: CollectedSum,
+    sumUnit: number | undefined,
+  ): Promise<Result<GroupMean, string>> {
+    const { sum, sent } = collected
+    const isNoisy = hidesWorkers(this.#plan.privacy)
+    const { examples, changed } = sumUnit
+      ? readNarrowSum(model, sum, sumUnit)
+      : { examples: examplesOfSum(sum, model), changed: withSum(model, sum) }
+    const most = isNoisy ? sent.length : Number.MAX_SAFE_INTEGER
+    if (!(Number.isInteger(examples) && examples >= sent.length && examples <= most))
+      return err('its number of examples is impossible')
+    const { tensors: update, beyond } = await inTurns(changed, this.#options)
+    // Only noise can carry an honest mean beyond the range of its type.
+    if (beyond !== undefined && !isNoisy) return err(`${theTensor(beyond)} is beyond its type`)
+    return ok({ ...collected, update, examples })
   }
 
   async #measureMasked(input: RoundInput): Promise<Measured> {
@@ -149,13 +188,13 @@ export class ModelSteps implements AsyncDisposable {
     const step = await this.#workers.step(input, held)
     const { names } = held
     if (names.length === 0) return { step, metrics: {} }
-    const sum = await this.#workers.sum(input.model, step, 2 * names.length, metricWidth, { names })
-    if (!sum.ok) {
-      for (const worker of step.counted) step.reasons.set(worker, 'was in a sum that has failed')
-      step.counted.clear()
+    const terms = { length: 2 * names.length, width: metricWidth, names }
+    const [sum] = await this.#workers.sums(step, [[...step.counted]], terms)
+    if (sum?.ok !== true) {
+      for (const worker of step.counted) step.leaveOut(worker, 'was in a sum that has failed')
       return { step, metrics: {} }
     }
-    const numbers = fromFixedPoint(sum.value, metricWidth)
+    const numbers = fromFixedPoint(sum.value.sum, metricWidth)
     const means = names.map((name, at) => [name, numbers[2 * at]! / numbers[2 * at + 1]!] as const)
     // The bounds on names hold for the sum as for one worker.
     this.#means.add('sum' as AgentId, { ...Object.fromEntries(means), examples: 1 })

@@ -1,11 +1,13 @@
 // The work of a worker on the tasks of your own model. It computes a result once, and sends it as often as the
 // coordinator asks for it.
 
-import { emptyBytes, utf8Decode } from '@myelin/base'
+import { emptyBytes, hexDecode, utf8Decode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate, TaskAssignment } from '@myelin/wire'
 import { LearningError } from '../errors.ts'
 import { workerMetricsMax } from '../limits.ts'
+import type { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import { identityOf, KeptResults } from '../rounds/kept-results.ts'
 import { stepOf } from '../secure-aggregation/member-steps.ts'
 import { refusal } from '../task-account.ts'
@@ -13,7 +15,7 @@ import { encodeSafetensors } from '../tensors/safetensors.ts'
 import { frozenIn, trainedPart } from './frozen.ts'
 import { modelOf, type Tensors, tensorsFromFile, tensorsOf } from './model.ts'
 import { bitsOf, ChangeCompressor, compressionKey } from './model-compression.ts'
-import { ModelLine, type Outgoing, refusedUpdate, shown } from './model-line.ts'
+import { ModelLine, type Outgoing, refusedUpdate } from './model-line.ts'
 import { ownUpdate } from './model-update.ts'
 import type { ModelTask, ModelWorkerOptions } from './model-worker-options.ts'
 import { valuesIn } from './round-values.ts'
@@ -30,11 +32,15 @@ type Send = (to: AgentId, task: TaskAssignment) => Promise<void>
 export class ModelTasks {
   readonly #options: ModelWorkerOptions
   readonly #guard: UpdateGuard
+  readonly #receipts: ReceiptChecker | undefined
+  /** The SHA-256 of the weights that were trained last. Only receipts need it. */
+  #before: Uint8Array = emptyBytes
   readonly #line: ModelLine
   readonly #kept: KeptResults<Send>
   readonly #compressor = new ChangeCompressor()
 
-  constructor(options: ModelWorkerOptions, guard: UpdateGuard) {
+  constructor(options: ModelWorkerOptions, guard: UpdateGuard, receipts?: ReceiptChecker) {
+    this.#receipts = receipts
     this.#options = options
     this.#guard = guard
     this.#line = new ModelLine(options.agent, options.signal)
@@ -43,8 +49,6 @@ export class ModelTasks {
 
   async run(task: TaskAssignment, to: AgentId): Promise<void> {
     const { kind, taskId, parameters } = task
-    if (kind === 'failed')
-      throw new LearningError('LEARNING_SWARM_FAILED', shown(utf8Decode(task.body) ?? ''))
     if (parameters.exampleNoise !== undefined)
       throw refusal('this training hides each example with Opacus, which needs a worker in Python')
     if (kind === 'plan') {
@@ -93,6 +97,7 @@ export class ModelTasks {
     const [values, progress] = [valuesIn(parameters), this.#reporter(to, taskId)]
     const task = { round, parameters, values, progress, model: modelOf(read.value) }
     if (kind === 'evaluate') return await this.#measure(task, isGuarded)
+    if (this.#receipts !== undefined) this.#before = sha256(body)
     const { model, examples, loss, metrics = {} } = await this.#options.train(task)
     const trained = trainedPart(tensorsOf(model), frozenIn(body))
     if (isGuarded) return this.#sender(await this.#guard.update(fileOf(trained), examples))
@@ -123,7 +128,8 @@ export class ModelTasks {
     if (action === 'update') return this.#updater(body, { examples: 1 })
     const outgoing: Outgoing =
       action === 'answer' ? this.#line.prepare(body, false) : { file: body }
-    return async (to, { taskId }) => {
+    return async (to, { taskId, kind }) => {
+      if (stepOf(kind) === 'task') this.#remember(outgoing, to)
       const rest = await this.#line.sendAhead(to, taskId, outgoing)
       if (rest !== undefined) await this.#line.ask(to, { action, body: rest })
     }
@@ -142,6 +148,7 @@ export class ModelTasks {
     return async (to, { taskId, round }) => {
       if (figures.length > 0)
         await this.#tell(to, { state: 'busy', taskId, metrics: Object.fromEntries(figures) })
+      this.#remember(outgoing, to)
       const data = await this.#line.sendAhead(to, taskId, outgoing)
       if (data === undefined) return
       const update = { ...ownUpdate, ...facts, taskId, round, shapes: [], data }
@@ -150,6 +157,14 @@ export class ModelTasks {
       if (action === 'rejected') throw refusedUpdate(utf8Decode(body) ?? '', round)
       if (action === 'accepted' || action === 'duplicate') confirm?.()
     }
+  }
+
+  #remember({ file, stream }: Outgoing, coordinator: AgentId): void {
+    this.#receipts?.remember({
+      commitment: stream === undefined ? sha256(file) : hexDecode(stream.hash)!,
+      before: this.#before,
+      coordinator,
+    })
   }
 
   #reporter(to: AgentId, taskId: string): ModelTask['progress'] {

@@ -1,18 +1,17 @@
 // A worker for your own model in TypeScript. It does what `myelin.swarm.work` does in Python.
 
-import { MyelinError } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
-import { workLoop } from '@myelin/fabric'
+import { publicKeyOf } from '@myelin/identity'
+import { workUntilEnd } from '../coordination/work.ts'
 import { checkOptions, LearningError } from '../errors.ts'
-import { farewellKind } from '../rounds/farewell.ts'
+import { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import { ModelTasks } from './model-tasks.ts'
 import type { ModelWorkerOptions } from './model-worker-options.ts'
 import { UpdateGuard } from './update-guard.ts'
 import { piecesVersion, planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
 
 const patienceMsDefault = 3_600_000
-const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIMESTAMP))/
-const toldCodes: readonly string[] = ['LEARNING_TASK_INVALID', 'LEARNING_WEIGHTS_INVALID']
+const disclosedCodes: readonly string[] = ['LEARNING_TASK_INVALID', 'LEARNING_WEIGHTS_INVALID']
 
 const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
   isPrivate: is.flag,
@@ -20,7 +19,7 @@ const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
   epsilon: is.number,
   delta: is.number,
   agent: is.object,
-  coordinator: is.text,
+  coordinator: is.either(is.text, is.list, is.callback),
   signer: is.object,
   clock: is.object,
   random: is.object,
@@ -30,6 +29,7 @@ const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
   train: is.callback,
   evaluate: is.callback,
   store: is.object,
+  onReceipt: is.callback,
 }
 
 /**
@@ -41,50 +41,22 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
   checkOptions('runModelWorker', options, modelWorkerRules)
   const onNote = (note: string) => options.logger.log('warn', 'update-unusable', { note })
   using guard = await UpdateGuard.open({ ...options, onNote })
-  const over = new AbortController()
-  let failure: { readonly error: unknown } | undefined
-  const giveUp = (error: unknown) => {
-    failure = { error }
-    over.abort()
-  }
-  const tasks = new ModelTasks(options, guard)
-  const { agent, random, patienceMs = patienceMsDefault } = options
+  const { agent, signer, random, onReceipt, patienceMs = patienceMsDefault } = options
+  const publicKey = agent.id === undefined ? signer.publicKey : publicKeyOf(agent.id)
+  const receipts = onReceipt && new ReceiptChecker(publicKey, onReceipt)
+  const tasks = new ModelTasks(options, guard, receipts)
   const start = random.fill(new Uint8Array(startIdBytes))
   const version = agent.stream === undefined ? piecesVersion : streamVersion
-  await workLoop({
-    ...options,
-    signal: AbortSignal.any([options.signal, over.signal]),
-    metadata: Uint8Array.of(version, ...start, planRevision),
-    onAway: (awayMs) => {
-      const message = `the coordinator has been away for ${patienceMs / 1000} s`
-      if (awayMs >= patienceMs) giveUp(new LearningError('LEARNING_SWARM_FAILED', message))
+  await workUntilEnd(
+    { ...options, patienceMs },
+    {
+      metadata: Uint8Array.of(version, ...start, planRevision),
+      receipts,
+      run: (task, coordinator) => tasks.run(task, coordinator),
+      disclose: (error) =>
+        error instanceof LearningError && disclosedCodes.includes(error.code)
+          ? { detail: error.message, isRefusal: error.code === 'LEARNING_TASK_INVALID' }
+          : { isRefusal: false },
     },
-    work: async (task, { coordinator }) => {
-      if (task.kind === farewellKind) return over.abort()
-      try {
-        await tasks.run(task, coordinator)
-      } catch (error) {
-        if (isPassing(error)) throw error
-        // The text of another error stays here, since it may quote the data.
-        const isOurs = error instanceof LearningError && toldCodes.includes(error.code)
-        const detail = isOurs ? error.message.slice(0, 400) : undefined
-        const isRefusal = isOurs && error.code === 'LEARNING_TASK_INVALID'
-        const status = {
-          state: 'failed',
-          taskId: task.taskId,
-          ...(detail && { detail }),
-          ...(isRefusal && { metrics: { isRefusal: 1 } }),
-        } as const
-        await agent.send(coordinator, 'status-update', status).catch(() => {})
-        giveUp(error)
-      }
-    },
-  })
-  if (failure !== undefined) throw failure.error
-}
-
-/** What happens on the path, as at a captive portal, must not cost a result. */
-function isPassing(error: unknown): boolean {
-  if (!(error instanceof MyelinError)) return false
-  return error.kind === 'recoverable' || pathFaults.test(error.code)
+  )
 }

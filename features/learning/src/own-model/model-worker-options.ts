@@ -1,8 +1,9 @@
 // What a worker for your own model needs, and what its functions get.
 
 import type { Clock, Logger, Random } from '@myelin/base'
-import type { Agent, PeerTarget, WorkerAgent } from '@myelin/fabric'
-import type { TaskParameters } from '../rounds/events.ts'
+import type { Agent, WorkerAgent } from '@myelin/fabric'
+import type { Coordinators } from '../coordination/work.ts'
+import type { ReceiptEvent, TaskParameters } from '../rounds/events.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import type { Model } from './model.ts'
 import type { WorkerDemands } from './worker-demands.ts'
@@ -24,8 +25,9 @@ type Eventual<Value> = Value | Promise<Value>
 /** Options of `runModelWorker`. */
 export interface ModelWorkerOptions extends WorkerDemands {
   /** With `stream`, weights travel in streams that go on after a lost connection. */
-  readonly agent: WorkerAgent & Partial<Pick<Agent, 'stream'>>
-  readonly coordinator: PeerTarget
+  readonly agent: WorkerAgent & Partial<Pick<Agent, 'id' | 'stream'>>
+  /** The agent that coordinates the training, or a list of all that stand by for each other. */
+  readonly coordinator: Coordinators
   /** Signs the keys of a secure aggregation. Other workers name this key as their fellow. */
   readonly signer: StatementSigner
   readonly clock: Clock
@@ -35,6 +37,8 @@ export interface ModelWorkerOptions extends WorkerDemands {
   readonly signal: AbortSignal
   /** How long the coordinator may be away while the worker waits for it, in ms. The default is an hour. */
   readonly patienceMs?: number
+  /** With this, the worker checks the receipt of each round that it has trained in, and reports the result. */
+  readonly onReceipt?: (event: ReceiptEvent) => void
   /** Returns the trained weights, and the number of examples, which is their weight in the mean, and maybe figures. */
   readonly train: (task: ModelTask) => Eventual<{
     readonly model: Model

@@ -4,12 +4,15 @@ import { emptyBytes, type Result } from '@myelin/base'
 import { Coordinator, type CoordinatorEvent, type Received } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate } from '@myelin/wire'
+import { Questions } from '../coordination/questions.ts'
 import { taskStartsMax } from '../limits.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
 import { type Member, Roster, updateAnswer } from '../rounds/roster.ts'
+import type { CollectedSum } from '../secure-aggregation/collect-sum.ts'
 import type { GlobalModel } from './global-model.ts'
 import { digestOf, hidingActions, parametersOf } from './hiding.ts'
 import { HeldResults, MaskedSum } from './masked-sum.ts'
+import { MaskedUploads } from './masked-uploads.ts'
 import type { ModelCoordinatorOptions, ModelEvent } from './model-events.ts'
 import { pieceActions } from './model-pieces.ts'
 import { ModelStep, type StepKind } from './model-step.ts'
@@ -37,6 +40,15 @@ export interface RoundInput {
   readonly values: TaskParameters
 }
 
+/** What is summed: `length` numbers of `width` words, which are these metrics if the step has measured. */
+interface SumTerms {
+  readonly length: number
+  readonly width: number
+  readonly names?: readonly string[]
+  /** Called once, before the first vector is asked for. */
+  readonly pay?: () => Promise<void>
+}
+
 export class ModelWorkers implements AsyncDisposable {
   readonly #options: WorkersOptions
   readonly #model: GlobalModel
@@ -47,7 +59,8 @@ export class ModelWorkers implements AsyncDisposable {
   readonly #spareVectors: Uint8Array[] = []
   #open: StepResults | undefined
   #starts = new TaskStarts()
-  #sum: MaskedSum | undefined
+  readonly #questions: Questions
+  #uploads: MaskedUploads | undefined
   /** Set during the first round after a restart, in which workers have work from before. */
   isResuming = false
   readonly coordinator: Coordinator
@@ -70,6 +83,7 @@ export class ModelWorkers implements AsyncDisposable {
         beforeTask: (worker) => this.#mayStart(worker),
       }),
     )
+    this.#questions = this.#resources.use(new Questions(this.coordinator, options))
     this.#resources.use(
       agent.handle(
         'neural-update',
@@ -82,8 +96,8 @@ export class ModelWorkers implements AsyncDisposable {
       clock,
       onEvent,
       downloadOf: (worker) => (this.#open?.step.awaits(worker) ? this.#open.model : undefined),
-      uploadOf: (worker, taskId) => (this.#sum ?? this.#open)?.uploadOf(worker, taskId),
-      onAdvance: (worker) => (this.#sum ?? this.#open?.step)?.advanced(worker),
+      uploadOf: (worker, taskId) => (this.#uploads ?? this.#open)?.uploadOf(worker, taskId),
+      onAdvance: (worker) => (this.#open?.step ?? this.#questions).advanced(worker),
       onFault: (worker, taskId, detail) =>
         this.#refuse(worker, taskId, { reason: 'update_not_stored', detail }),
     })
@@ -162,40 +176,46 @@ export class ModelWorkers implements AsyncDisposable {
     return step
   }
 
-  /** Sums what the workers of a step hold: `length` numbers of `width` words, for these metrics if it has measured. */
-  async sum(
-    model: GlobalModel,
+  /** Resolves to the sum of what each group of the workers of a step holds. */
+  async sums(
     step: ModelStep,
-    length: number,
-    width: number,
-    { names = [], pay }: { names?: readonly string[]; pay?: () => Promise<void> } = {},
-  ): Promise<Result<Uint32Array, string>> {
-    const { coordinator } = this
+    groups: readonly (readonly AgentId[])[],
+    { length, width, names = [], pay }: SumTerms,
+  ): Promise<Result<CollectedSum, string>[]> {
     const { clock, signal, random, gatherMs, plan, onTurn } = this.#options
-    const digest = digestOf(step.task, await model.hashed({ clock, signal }))
-    this.#sum = new MaskedSum({
-      coordinator,
+    const questions = this.#questions
+    const digest = digestOf(step.task, await this.#model.hashed({ clock, signal }))
+    const uploads = new MaskedUploads({
+      questions,
+      words: length * width,
+      spares: this.#spareVectors,
+      takeUpload: (worker) => this.#transfers.take(worker),
+    })
+    let paid: Promise<void> | undefined
+    const parts = {
+      questions,
+      uploads,
       clock,
       signal,
       step,
+      digest,
       length,
       width,
       names,
       gatherMs,
+      onTurn,
       deadlineMs: plan.deadlineMs,
       random: random!,
-      round: step.task.round,
-      digest,
-      pay,
-      spares: this.#spareVectors,
-      onTurn,
-      takeUpload: (worker) => this.#transfers.take(worker),
-    })
+      pay: () => {
+        paid ??= pay?.()
+        return paid
+      },
+    }
+    this.#uploads = uploads
     try {
-      return await this.#sum.run()
+      return await Promise.all(groups.map((members) => new MaskedSum(parts).run(members)))
     } finally {
-      this.#sum = undefined
-      coordinator.clear()
+      this.#uploads = undefined
       await this.#transfers.clear()
     }
   }
@@ -210,7 +230,7 @@ export class ModelWorkers implements AsyncDisposable {
     if (event.kind === 'worker-registered') this.#welcome(event.worker)
     const member = event.kind === 'worker-lost' ? this.roster.find(event.worker) : undefined
     if (member !== undefined) member.absence = { kind: 'left', reason: 'has left' }
-    if (member !== undefined) this.#sum?.lost(member.agent)
+    if (member !== undefined) this.#questions.lost(member.agent)
   }
 
   #welcome(worker: AgentId): void {
@@ -250,7 +270,7 @@ export class ModelWorkers implements AsyncDisposable {
       this.#welcome(worker)
     if (!pieceActions.includes(action) && !Object.hasOwn(hidingActions, action)) return undefined
     const tooLate = { action: 'too-late', body: emptyBytes }
-    return (this.#sum ?? this.#open)?.answer(worker, question) ?? tooLate
+    return (this.#uploads ?? this.#open)?.answer(worker, question) ?? tooLate
   }
 
   #takeStatus({ payload, from }: Received<StatusUpdate>): void {
@@ -258,9 +278,10 @@ export class ModelWorkers implements AsyncDisposable {
     const open = this.#open
     if (!this.coordinator.has(from)) return
     this.#options.onEvent({ kind: 'status', worker: from, status: payload })
-    const isCurrent = open?.step.awaits(from, taskId) === true || this.#sum?.taskOf(from) === taskId
+    const isCurrent =
+      open?.step.awaits(from, taskId) === true || this.#questions.taskOf(from) === taskId
     // After a restart, a worker may be busy with a task that this coordinator has not given out yet.
-    const hasOther = open?.step.awaits(from) === true || this.#sum?.taskOf(from) !== undefined
+    const hasOther = open?.step.awaits(from) === true || this.#questions.taskOf(from) !== undefined
     if (state === 'failed' && (isCurrent || (this.isResuming && !hasOther))) {
       const reason = `has failed: ${shownDetail(detail)}`
       const { failures } = this.#starts
@@ -292,7 +313,7 @@ export class ModelWorkers implements AsyncDisposable {
     const { onEvent, onTurn } = this.#options
     const member = this.roster.find(worker)
     if (member !== undefined) member.absence = { kind: 'failed', reason }
-    this.#sum?.drop(worker, reason)
+    this.#questions.drop(worker, reason)
     this.coordinator.reject(worker, taskId, reason)
     onTurn?.({ worker, is: 'no result', reason })
     onEvent({ kind: 'warning', text: reasonsText([[worker, reason]], this.roster.members) })
@@ -302,7 +323,7 @@ export class ModelWorkers implements AsyncDisposable {
     const member = this.roster.find(worker)
     if (member !== undefined) member.absence = { kind: 'stopped', reason }
     this.#open?.step.end(worker, reason)
-    this.#sum?.drop(worker, reason)
+    this.#questions.drop(worker, reason)
     this.coordinator.reject(worker, taskId, reason)
   }
 }

@@ -2,6 +2,7 @@
 
 import { demand } from '../errors.ts'
 import { quorumOf } from '../quorum.ts'
+import { groupSize } from '../robust/groups.ts'
 import { trainedPart } from './frozen.ts'
 import type { Tensors } from './model.ts'
 import { hidesWorkers } from './model-budget.ts'
@@ -14,7 +15,8 @@ export function checkNoise(plan: ModelPlan, first: Tensors): void {
   const { privacy, isPrivate, rounds, workers, sample = workers, noiseRatioMax = 1 } = plan
   if (privacy === undefined || !hidesWorkers(privacy)) return
   const size = typicalSize(trainedPart(first, new Set(plan.frozen)))
-  const own = (2 * privacy.clip * privacy.noise) / Math.sqrt(isPrivate ? quorumOf(sample) : 1)
+  const sharers = isPrivate ? quorumOf(groupSize(sample, plan.rule)) : 1
+  const own = (2 * privacy.clip * privacy.noise) / Math.sqrt(sharers)
   const noise = own * Math.sqrt(rounds / sample)
   demand(
     // Weights that begin at zero have nothing to lose.

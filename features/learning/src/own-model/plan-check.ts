@@ -1,7 +1,7 @@
 // Asks the workers whether they can follow a plan, before it costs them anything.
 
 import type { AgentId } from '@myelin/identity'
-import { aggregationMembersMin } from '../limits.ts'
+import { groupSize, maskedWorkersMin } from '../robust/groups.ts'
 import type { Member } from '../rounds/roster.ts'
 import type { TaskCounts } from './model-budget.ts'
 import type { ModelPlan } from './model-events.ts'
@@ -10,8 +10,8 @@ import { PlanAnswers } from './step-results.ts'
 import { failure, reasonsText } from './worker-reasons.ts'
 
 /** The fewest workers with which a round counts. */
-export function workersMin({ isPrivate, quorum = 1 }: ModelPlan): number {
-  return Math.max(quorum, isPrivate === true ? aggregationMembersMin : 1)
+export function workersMin({ isPrivate, rule, quorum = 1 }: ModelPlan): number {
+  return Math.max(quorum, isPrivate === true ? maskedWorkersMin(rule) : 1)
 }
 
 export class PlanCheck {
@@ -34,12 +34,12 @@ export class PlanCheck {
   /** Asks those that are new. With `isFirst`, it throws `LEARNING_SWARM_FAILED` if the training could not end well. */
   async run(round: number, tasks: () => TaskCounts, isFirst: boolean): Promise<void> {
     const { roster } = this.#workers
-    const { privacy, needsAll = false, workers, sample } = this.#plan
+    const { privacy, needsAll = false, workers, sample, isPrivate, rule } = this.#plan
     const unasked = roster.present.filter(({ agent }) => !this.#asked.has(agent))
     if ((privacy === undefined && !needsAll) || unasked.length === 0) return
     const counts = tasks()
     const answers = new PlanAnswers(counts.rounds)
-    const members = sample ?? roster.present.length
+    const members = groupSize(sample ?? roster.present.length, isPrivate ? rule : undefined)
     const step = await this.#workers.ask(unasked, round, { ...counts, members }, answers)
     this.skip(unasked.filter(({ agent }) => !step.reasons.has(agent)))
     const reasons = new Map([...step.reasons, ...answers.short])

@@ -3,6 +3,7 @@
 
 import type { AgentId } from '@myelin/identity'
 import { modelSmallBytesMax } from '../limits.ts'
+import type { SentUpdate } from '../rounds/events.ts'
 import { ArrivingFile } from '../transfer/arriving-file.ts'
 import type { UnnamedFiles } from '../transfer/unnamed-file.ts'
 import { isMetric } from './metric-means.ts'
@@ -11,6 +12,8 @@ import type { Figures } from './site-figures.ts'
 
 interface Accepted {
   readonly file: ArrivingFile
+  /** The SHA-256 of the file. For one that came in a stream, it is the word of its worker. */
+  readonly commitment: Uint8Array
   readonly examples: number
   readonly loss: number | undefined
   readonly metrics: Readonly<Record<string, number>>
@@ -35,6 +38,10 @@ export class RoundUpdates implements AsyncDisposable {
     return this.#inOrder().map(({ file, worker, examples, loss }) => {
       return { update: file.stored, worker, examples, loss }
     })
+  }
+
+  get sent(): SentUpdate[] {
+    return this.#inOrder().map(({ worker, commitment }) => ({ worker, commitment }))
   }
 
   get sites(): ReadonlyMap<AgentId, Figures> {

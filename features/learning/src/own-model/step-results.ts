@@ -1,7 +1,8 @@
 // Takes what the workers send for one step: updates, measurements, or the word that they hold a result for a masked
 // sum. A worker whose update cannot be used is told why.
 
-import { describeError, emptyBytes } from '@myelin/base'
+import { describeError, emptyBytes, hexDecode } from '@myelin/base'
+import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, NeuralUpdate, StatusUpdate } from '@myelin/wire'
 import { updateAnswer } from '../rounds/roster.ts'
@@ -146,6 +147,7 @@ export class StepResults {
       const isNoisy = plan.privacy !== undefined
       results.add(from, {
         file,
+        commitment: streamed ? (hexDecode(streamed.hash) ?? emptyBytes) : sha256(data),
         examples: hidesWorkers(plan.privacy) ? 1 : examples,
         loss: isNoisy ? undefined : loss,
         metrics: this.#trainMetrics.get(from) ?? {},

@@ -4,12 +4,15 @@ import type { Store } from '@myelin/base'
 import { type AccountFields, type AccountFormat, loadAccount, saveAccount } from './account-file.ts'
 import { type PrivacyBudget, PrivacyLedger, type PrivacyUse } from './ledger.ts'
 
+/** Where the account lies in a store. */
+export const usesKey = 'privacy-account.json'
+
 const version = 2
 const gaussianFields = ['rate', 'noise', 'steps']
 const skellamFields = ['scale', 'values', 'noise', 'steps']
 
 const format: AccountFormat<{ readonly version: number; readonly uses: readonly PrivacyUse[] }> = {
-  key: 'privacy-account.json',
+  key: usesKey,
   mend: 'restore it, or delete it to let this worker begin with the whole budget again',
   read: ({ version: found, uses }, isWhole) => {
     if (!Array.isArray(uses) || !uses.every(isUse)) return undefined

@@ -1,72 +1,54 @@
 // The worker's side of receipts: it remembers what it has sent, and checks what the coordinator confirms.
 
-import { sha256 } from '@myelin/crypto'
-import { type Received, Refusal } from '@myelin/fabric'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
-import { type Coordination, checks, schemaType } from '@myelin/wire'
-import type { WorkerEvent } from '../rounds/events.ts'
-import {
-  checkReceipt,
-  type OwnPart,
-  type ProvenReceipt,
-  type ReceiptFault,
-} from './round-receipt.ts'
-
-/** The action of the `coordination` messages that carry receipts. */
-export const receiptAction = 'round-receipt'
-/** A tree of 2^64 updates has proofs of this length. */
-const proofHashesMax = 64
-
-export const receiptMessage = schemaType<ProvenReceipt>({
-  name: 'round-receipt',
-  schema: {
-    receipt: checks.bytes(),
-    signature: checks.bytes(64),
-    index: checks.count,
-    proof: checks.listOf(checks.bytes(32), proofHashesMax),
-  },
-})
+import type { Coordination } from '@myelin/wire'
+import type { ReceiptEvent } from '../rounds/events.ts'
+import { receiptAction, receiptMessage } from './receipt-notice.ts'
+import { checkReceipt, type OwnPart, type ReceiptFault } from './round-receipt.ts'
 
 /** The updates that may still be confirmed. */
 const rememberedMax = 16
 
+/** An update that has left a worker. */
+export interface OwnUpdate extends Pick<OwnPart, 'before' | 'commitment'> {
+  readonly coordinator: AgentId
+}
+
 /** Checks receipts for the updates of one worker. */
 export class ReceiptChecker {
   readonly #publicKey: Uint8Array
-  readonly #onEvent: ((event: WorkerEvent) => void) | undefined
+  readonly #onEvent: ((event: ReceiptEvent) => void) | undefined
   #sent: OwnPart[] = []
 
-  constructor(publicKey: Uint8Array, onEvent?: (event: WorkerEvent) => void) {
+  /** `publicKey` is that of the worker's agent. */
+  constructor(publicKey: Uint8Array, onEvent?: (event: ReceiptEvent) => void) {
     this.#publicKey = publicKey
     this.#onEvent = onEvent
   }
 
-  /** Remembers what the worker sends for the weights that it was given. */
-  remember(sent: Uint8Array, weights: Uint8Array, coordinator: AgentId): void {
-    const own = {
-      publicKey: this.#publicKey,
-      commitment: sha256(sent),
-      coordinator: publicKeyOf(coordinator),
-      before: sha256(weights),
-    }
+  remember({ coordinator, ...hashes }: OwnUpdate): void {
+    const own = { ...hashes, publicKey: this.#publicKey, coordinator: publicKeyOf(coordinator) }
     this.#sent = [...this.#sent.slice(1 - rememberedMax), own]
   }
 
-  /** Reports whether a receipt confirms one of the updates. */
-  take({ payload }: Received<Coordination>): void {
-    const proven = receiptMessage.decode(payload.body)
-    if (!proven.ok) throw new Refusal(`the receipt cannot be read: ${proven.fault}`)
-    let fault: ReceiptFault = 'update_not_counted'
+  /** Reports whether a receipt confirms one of the updates. After a restart, a worker knows none to compare it with. */
+  readonly take = ({ action, body }: Coordination): void => {
+    if (action === receiptAction && this.#sent.length > 0) this.#onEvent?.(this.#check(body))
+  }
+
+  #check(body: Uint8Array): ReceiptEvent {
+    const proven = receiptMessage.decode(body)
+    if (!proven.ok) return { kind: 'receipt-refused', reason: 'receipt_malformed' }
+    let reason: ReceiptFault = 'update_not_counted'
     for (const own of this.#sent) {
       const checked = checkReceipt(proven.value, own)
       if (checked.ok) {
         this.#sent = this.#sent.filter((other) => other !== own)
         const { round, participants } = checked.value
-        this.#onEvent?.({ kind: 'update-confirmed', round, participants })
-        return
+        return { kind: 'update-confirmed', round, participants }
       }
-      if (checked.fault !== 'weights_differ') fault = checked.fault
+      if (checked.fault !== 'weights_differ') reason = checked.fault
     }
-    this.#onEvent?.({ kind: 'receipt-refused', reason: fault })
+    return { kind: 'receipt-refused', reason }
   }
 }

@@ -1,7 +1,8 @@
 // Which defences of a training can be combined. Commands and functions refuse by the same table, each in its own names.
 
 import { demand } from '../errors.ts'
-import { aggregationMembersMin, robustMembersMin } from '../limits.ts'
+import { aggregationMembersMin } from '../limits.ts'
+import { maskedWorkersMin } from '../robust/groups.ts'
 import { type RobustRule, robustRules, updatesMin } from '../robust/rules.ts'
 
 type TaskName = 'devices' | 'digits' | 'model' | 'tables'
@@ -37,8 +38,8 @@ export function conflictIn(
   const chosen = { ...plan, noiseBy: privacy?.noiseBy !== 'members' && privacy?.noiseBy }
   const first = (...fields: Field[]) => fields.filter((field) => chosen[field]).map(name)[0]
   const hiding = first('isPrivate', 'hasSecondServer')
-  // For digits, a rule compares the masked sums of small groups.
-  const hasGroups = task === 'digits' && plan.isPrivate && rule
+  // A rule compares the masked sums of small groups.
+  const hasGroups = (task === 'digits' || task === 'model') && plan.isPrivate && rule
   const reader =
     first('compression', 'examplesMax', 'weightMax', 'noiseBy') ?? (!hasGroups && first('rule'))
   const mend = 'leave one of them out'
@@ -52,7 +53,8 @@ export function conflictIn(
   if (pair) return `${pair.join(' cannot be combined with ')}; ${mend}`
   const needs = (what: string, least: number) =>
     workers < least ? `${what} needs ${name('workers')} ${least} or more` : undefined
-  if (hasGroups) return needs(`${hiding} with ${name('rule')} ${rule}`, robustMembersMin + spare)
+  if (hasGroups)
+    return needs(`${hiding} with ${name('rule')} ${rule}`, maskedWorkersMin(rule) + spare)
   if (rule && (task === 'tables' || task === 'devices'))
     return needs(`${name('rule')} ${rule}`, updatesMin(rule, 1))
   return hiding && needs(hiding, aggregationMembersMin + spare)

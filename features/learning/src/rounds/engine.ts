@@ -40,15 +40,17 @@ export interface RoundTask<Report> {
   announce(report: Report): Promise<void> | void
 }
 
-interface EngineParts {
+interface EngineParts<Report> {
   readonly rounds: number
   readonly signal: AbortSignal
   readonly tell: (event: RoundEvent) => void
+  /** Called between the checkpoint of a round and its announcement. */
+  readonly onStored?: (report: Report) => Promise<void>
 }
 
 export async function runRounds<Report>(
   task: RoundTask<Report>,
-  { rounds, signal, tell }: EngineParts,
+  { rounds, signal, tell, onStored }: EngineParts<Report>,
 ): Promise<void> {
   const isResumed = await task.load()
   if (isResumed) tell({ kind: 'resumed', round: task.done() })
@@ -69,6 +71,7 @@ export async function runRounds<Report>(
     attempt = trained.ok ? 1 : attempt + 1
     if (trained.ok) {
       await task.save()
+      await onStored?.(trained.value)
       await task.announce(trained.value)
     } else if (!task.isOver?.()) {
       const error = task.giveUp?.(current, trained.fault)

@@ -4,9 +4,17 @@ import type { CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { StatusUpdate } from '@myelin/wire'
 
+/** Who leads, as one of several coordinators sees it. */
+export type LeadershipEvent =
+  /** This coordinator leads. `fence` rises with each change of the leader. */
+  | { readonly kind: 'leading'; readonly fence: number }
+  /** Another one leads, or will. */
+  | { readonly kind: 'standing-by' }
+
 /** What the coordinator reports to `onEvent`. */
 export type SwarmEvent =
   | CoordinatorEvent
+  | LeadershipEvent
   | { readonly kind: 'resumed'; readonly round: number }
   | { readonly kind: 'waiting'; readonly workers: number; readonly wanted: number }
   | {
@@ -66,6 +74,13 @@ export function turnEnd(worker: AgentId, reason?: string): Turn {
   return { worker, is: reason === undefined ? 'done' : 'no result', reason }
 }
 
+/** What a worker has found in a receipt. */
+export type ReceiptEvent =
+  /** The coordinator has proved that an update of this worker went into a round. */
+  | { readonly kind: 'update-confirmed'; readonly round: number; readonly participants: number }
+  /** The coordinator has sent a receipt that proves nothing. */
+  | { readonly kind: 'receipt-refused'; readonly reason: string }
+
 /** What the worker reports to `onEvent`. */
 export type WorkerEvent =
   | { readonly kind: 'task-started'; readonly taskId: string }
@@ -75,10 +90,7 @@ export type WorkerEvent =
       readonly verdict: string
       readonly seconds: number
     }
-  /** The coordinator has proved that an update of this worker went into a round. */
-  | { readonly kind: 'update-confirmed'; readonly round: number; readonly participants: number }
-  /** The coordinator has sent a receipt that proves nothing. */
-  | { readonly kind: 'receipt-refused'; readonly reason: string }
+  | ReceiptEvent
   /** The coordinator has finished its training. It may begin another one. */
   | { readonly kind: 'training-ended' }
 

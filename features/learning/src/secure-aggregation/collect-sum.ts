@@ -4,6 +4,7 @@
 import { err, ok, type Random, type Result } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
+import type { TaskAssignment } from '@myelin/wire'
 import { aggregationMembersMin } from '../limits.ts'
 import type { SentUpdate } from '../rounds/events.ts'
 import { Aggregation } from './aggregation.ts'
@@ -11,6 +12,7 @@ import { atOnce, inTurns, type LongWork, type Turns } from './long-work.ts'
 import { wordsOf } from './masks.ts'
 import {
   type AggregationStep,
+  aggregationActions,
   attendanceMessage,
   commonPart,
   consentsMessage,
@@ -63,6 +65,12 @@ export function aggregationOf(
 ): Aggregation {
   const terms = { id: random.fill(new Uint8Array(32)), round, task: commonPart(task) }
   return new Aggregation({ ...terms, values: length * width - 1, range: 1, examplesMax: 1 }, width)
+}
+
+/** The task that asks a member for one step. */
+export function sumTask(round: number, { step, body }: SumQuestion): TaskAssignment {
+  const kind = aggregationActions[step]
+  return { taskId: `round-${round}-sum`, kind, round, parameters: {}, body }
 }
 
 /** Members may drop out at any step, as long as a quorum stays. */

@@ -3,11 +3,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
-import { systemClock, systemRandom } from '@myelin/base/system'
+import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import {
   defaultPlan,
-  type LeadershipEvent,
-  runReplicatedCoordinator,
+  runSwarmCoordinator,
   runSwarmWorker,
   type SwarmEvent,
   type TrainingCluster,
@@ -68,11 +67,12 @@ test('a training goes on without the coordinator that led it, and all others lea
   const members = coordinators.map(({ id }) => id)
   await Promise.all(coordinators.map(({ cluster }) => cluster.start(members)))
   await scene.work(coordinators)
-  const events: (SwarmEvent | LeadershipEvent)[] = []
+  const events: SwarmEvent[] = []
   const runs = coordinators.map((agent) => {
     const gone = new AbortController()
-    return runReplicatedCoordinator({
+    return runSwarmCoordinator({
       ...training,
+      store: memoryStore(),
       agent,
       cluster: agent.cluster,
       signal: AbortSignal.any([signal, gone.signal]),
@@ -111,7 +111,7 @@ test('of two coordinators that both believe to lead, none replaces a round of th
   for (const chief of coordinators) await scene.work([chief])
   const outcomes = await Promise.all(
     coordinators.map((agent) =>
-      runReplicatedCoordinator({ ...training, agent, cluster: shared, signal }),
+      runSwarmCoordinator({ ...training, store: memoryStore(), agent, cluster: shared, signal }),
     ),
   )
   assert.deepEqual(
@@ -146,6 +146,7 @@ function sharedValues(
       signal: new AbortController().signal,
       [Symbol.asyncDispose]: async () => {},
     }),
+    status: async () => ({ members: { voters: [] } }),
     watch: (watcher) => {
       watchers.add(watcher)
       return { [Symbol.dispose]: () => void watchers.delete(watcher) }

@@ -7,7 +7,6 @@ import {
   firstNetwork,
   PrivacyLedger,
   privacyUse,
-  runReplicatedCoordinator,
   runSwarmCoordinator,
   type SwarmCoordinatorOptions,
   type SwarmPlan,
@@ -35,18 +34,12 @@ function planFor(rounds: number) {
   return { ...roomy, privacy: { ...hiding, epsilon: 1.001 * epsilonOf(rounds) } }
 }
 
-function start(
-  plan: SwarmPlan,
-  where: Partial<SwarmCoordinatorOptions> & { cluster?: TrainingCluster },
-) {
+function start(plan: SwarmPlan, where: Partial<SwarmCoordinatorOptions>) {
   const workers = new ScriptedWorkers()
   const stop = new AbortController()
   const parts = { agent: workers.agent, clock: systemClock, logger: silentLogger, test: measured }
   const options = { ...parts, plan, signal: stop.signal, store: memoryStore(), ...where }
-  const { cluster } = where
-  const outcome = cluster
-    ? runReplicatedCoordinator({ ...options, cluster, onEvent: () => {} })
-    : runSwarmCoordinator(options)
+  const outcome = runSwarmCoordinator(options)
   const ended = outcome.catch(() => {})
   const crash = async () => {
     stop.abort()
@@ -84,6 +77,7 @@ function clusterInMemory(): TrainingCluster {
     delete: async (key) => values.delete(key),
     lock: async () => ({ fence: 1, signal: new AbortController().signal, ...nothing }),
     watch: () => nothing,
+    status: async () => ({ members: { voters: [] } }),
   }
 }
 

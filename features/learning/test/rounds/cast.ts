@@ -21,26 +21,52 @@ export interface Cast {
   restart(): Promise<Party>
 }
 
-export async function withCast<Value>(
+export interface Chiefs {
+  /** They form a cluster, and each worker has joined all of them. */
+  readonly chiefs: readonly Party[]
+  readonly workers: readonly Party[]
+}
+
+type Start = (name: string, joins?: readonly Party[]) => Promise<Party>
+
+export function withCast<Value>(
   count: number,
   story: (cast: Cast) => Promise<Value>,
 ): Promise<Value> {
+  return simulate(async (start) => {
+    const [chief, workers] = [await start('chief'), [] as Party[]]
+    while (workers.length < count) workers.push(await start(`worker-${workers.length}`, [chief]))
+    return await story({ chief, workers, restart: () => start('chief') })
+  })
+}
+
+export function withChiefs<Value>(
+  chiefCount: number,
+  count: number,
+  story: (cast: Chiefs) => Promise<Value>,
+): Promise<Value> {
+  return simulate(async (start) => {
+    const [chiefs, workers] = [[] as Party[], [] as Party[]]
+    while (chiefs.length < chiefCount) chiefs.push(await start(`chief-${chiefs.length}`, chiefs))
+    const members = chiefs.map(({ agent }) => agent.id)
+    await Promise.all(chiefs.map(({ agent }) => agent.cluster.start(members)))
+    while (workers.length < count) workers.push(await start(`worker-${workers.length}`, chiefs))
+    return await story({ chiefs, workers })
+  })
+}
+
+async function simulate<Value>(play: (start: Start) => Promise<Value>): Promise<Value> {
   const simulation = new Simulation({ seed: 1, link: { delayMs: 5, jitterMs: 5 } })
   const parties: Party[] = []
-  const start = async (name: string) => {
-    parties.push(await partyOf(simulation, name))
-    return parties.at(-1)!
-  }
-  const play = async () => {
-    const chief = await start('chief')
-    for (let at = 0; at < count; at += 1) {
-      const { agent } = await start(`worker-${at}`)
-      await agent.join(await chief.agent.invite({ roles: ['member'] }), { roles: ['member'] })
-    }
-    return await story({ chief, workers: parties.slice(1), restart: () => start('chief') })
+  const start: Start = async (name, joins = []) => {
+    const party = await partyOf(simulation, name)
+    parties.push(party)
+    for (const { agent } of joins)
+      await party.agent.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
+    return party
   }
   const close = () => Promise.all(parties.map(({ stop }) => stop()))
-  return await simulation.complete(play().finally(close), 1_800_000, 'the training')
+  return await simulation.complete(play(start).finally(close), 1_800_000, 'the training')
 }
 
 async function partyOf(simulation: Simulation, name: string): Promise<Party> {

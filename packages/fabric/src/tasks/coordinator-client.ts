@@ -15,7 +15,7 @@ import {
 import type { PeerTarget } from '@myelin/connections'
 import { FabricError } from '@myelin/connections'
 import type { AgentId } from '@myelin/identity'
-import type { TaskAssignment } from '@myelin/wire'
+import type { Coordination, TaskAssignment } from '@myelin/wire'
 import type { Agent } from '../agent.ts'
 import { taskWaitMs } from '../limits.ts'
 import { stayInTouch } from './stay-in-touch.ts'
@@ -33,11 +33,15 @@ export interface CoordinatorClient {
 /** What a worker needs of its agent. */
 export type WorkerAgent = Pick<Agent, 'connect' | 'request' | 'send'>
 
+/** Hears what a coordinator has passed to `notify`. */
+type OnNotice = ((notice: Coordination) => void) | undefined
+
 /** Connects to a coordinator. */
 export async function connectCoordinator(
   agent: WorkerAgent,
   target: PeerTarget,
   signal?: AbortSignal,
+  onNotice?: OnNotice,
 ): Promise<CoordinatorClient> {
   const { agent: coordinator } = await agent.connect(target, { signal })
   return {
@@ -57,9 +61,11 @@ export async function connectCoordinator(
       // than its own.
       const options = { signal: taskSignal ?? signal, stallMs: 3 * taskWaitMs }
       const answer = await agent.request(coordinator, 'coordination', question, options)
-      if (answer.type === 'coordination') return undefined
-      if (answer.type !== 'task-assignment') throw unexpected(answer.type)
-      return answer.payload as TaskAssignment
+      if (answer.type === 'task-assignment') return answer.payload as TaskAssignment
+      if (answer.type !== 'coordination') throw unexpected(answer.type)
+      const notice = answer.payload as Coordination
+      if (notice.action !== 'no-task') onNotice?.(notice)
+      return undefined
     },
   }
 }
@@ -67,8 +73,8 @@ export async function connectCoordinator(
 /** The parts and settings of `workLoop`. */
 export interface WorkLoopOptions {
   readonly agent: WorkerAgent
-  /** The agent that distributes the tasks. */
-  readonly coordinator: PeerTarget
+  /** The agent that distributes the tasks. A function is asked before each attempt to reach it. */
+  readonly coordinator: PeerTarget | (() => PeerTarget)
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -76,6 +82,7 @@ export interface WorkLoopOptions {
   readonly metadata?: Uint8Array
   /** Does one task and reports its result. If it throws, only this attempt fails. */
   readonly work: (task: TaskAssignment, client: CoordinatorClient) => Promise<void>
+  readonly onNotice?: OnNotice
   readonly signal: AbortSignal
   /** The pauses between attempts to reach the coordinator. */
   readonly backoff?: BackoffOptions
@@ -88,9 +95,10 @@ export interface WorkLoopOptions {
  * connects again, also while `work` runs. Rejects with `FABRIC_HANDLER_REFUSED` if the coordinator does not accept this worker.
  */
 export async function workLoop(options: WorkLoopOptions): Promise<void> {
-  const { agent, clock, random, logger, signal } = options
+  const { agent, coordinator, clock, random, logger, signal } = options
   const register = async (until: AbortSignal): Promise<CoordinatorClient> => {
-    const client = await connectCoordinator(agent, options.coordinator, until)
+    const target = typeof coordinator === 'function' ? coordinator() : coordinator
+    const client = await connectCoordinator(agent, target, until, options.onNotice)
     await client.registerAgent(options.metadata)
     return client
   }

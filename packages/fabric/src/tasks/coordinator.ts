@@ -3,7 +3,7 @@
 // handles the results, which it ends with `report` or `reject`.
 //
 // On the wire there are `coordination` requests with the actions `register` (answered with
-// `registered`) and `request-task` (answered with a task-assignment, or with `no-task` after a
+// `registered`) and `request-task` (answered with a task-assignment, a notice, or `no-task` after a
 // while). Results arrive as any type that the application handles. A worker that is busy keeps a
 // request with `still-working` open, so that its session is in use and it notices a loss at once.
 
@@ -69,6 +69,7 @@ export class Coordinator implements Disposable {
   readonly #options: CoordinatorOptions
   readonly #board: TaskBoard
   readonly #workers = new Map<AgentId, WorkerInfo>()
+  readonly #notices = new Map<AgentId, Coordination[]>()
   readonly #waiting: HeldRequests
   readonly #working: HeldRequests
   readonly #resources = new DisposableStack()
@@ -150,6 +151,7 @@ export class Coordinator implements Disposable {
     // The id of the task is the word of the worker, which may hold another one.
     this.#board.workerLost(worker)
     this.#workers.delete(worker)
+    this.#notices.delete(worker)
     this.#distribute()
     this.#check()
   }
@@ -165,6 +167,13 @@ export class Coordinator implements Disposable {
       for (const worker of this.#working.workers) this.#working.release(worker, task)
       this.#check()
     })
+  }
+
+  /** Gives a registered worker this answer when it asks for a task, before any task. It is dropped if the worker leaves. */
+  notify(worker: AgentId, notice: Coordination): void {
+    if (!this.has(worker)) return
+    this.#notices.set(worker, [...(this.#notices.get(worker) ?? []), notice])
+    this.#waiting.release(worker)
   }
 
   /** Gives up a task that is not done. */
@@ -198,10 +207,12 @@ export class Coordinator implements Disposable {
       })
     if (!this.#workers.has(from))
       throw new Refusal('this worker is not registered; send register first')
+    const notice = this.#notices.get(from)?.shift()
+    if (notice !== undefined) return notice
     const task = this.#assign(from) ?? (await this.#waiting.hold(from))
-    return task !== undefined && (await this.#mayLeave(from, task))
-      ? reply('task-assignment', task)
-      : { action: 'no-task', body: emptyBytes }
+    if (task !== undefined && (await this.#mayLeave(from, task)))
+      return reply('task-assignment', task)
+    return this.#notices.get(from)?.shift() ?? { action: 'no-task', body: emptyBytes }
   }
 
   /** A busy worker hears of the last task, since the coordinator may be gone when it asks for one. */
@@ -282,6 +293,7 @@ export class Coordinator implements Disposable {
   #lost(worker: AgentId): void {
     this.#waiting.release(worker)
     this.#working.release(worker)
+    this.#notices.delete(worker)
     if (!this.#workers.delete(worker)) return
     const freed = this.#board.workerLost(worker)
     this.#options.onEvent?.({ kind: 'worker-lost', worker, freed })

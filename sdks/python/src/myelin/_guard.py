@@ -1,4 +1,4 @@
-"""Masks and noise come from ``myelin learn guard``, a process beside the worker, so they are written once."""
+"""Masks, noise and receipts come from ``myelin learn guard``, a process of its own, so they are written once."""
 
 from __future__ import annotations
 
@@ -54,9 +54,9 @@ class Guard:
         self._keeps_weights = False
         self._weights_name: object = None
 
-    async def prepare(self) -> None:
+    async def prepare(self, *, checks_receipts: bool = False) -> None:
         """A token works once, so wrong demands or a damaged account must show before it is used."""
-        if self._is_needed:
+        if self._is_needed or checks_receipts:
             await self._start()
 
     def covers(self, parameters: Mapping[str, Any]) -> bool:

@@ -7,12 +7,13 @@ import asyncio
 import contextlib
 import logging
 import secrets
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 from .errors import MyelinError
 
 if TYPE_CHECKING:
+    from ._receipts import Receipts
     from .agent import Agent
 
 log = logging.getLogger("myelin")
@@ -46,14 +47,29 @@ def retry_seconds(failures: int) -> float:
 
 
 class Contact:
-    def __init__(self, agent: Agent, coordinator: str) -> None:
-        self._agent, self._coordinator = agent, coordinator
+    def __init__(self, agent: Agent, coordinators: Sequence[str]) -> None:
+        """Of several coordinators, one leads and the others stand by. Their list may grow."""
+        self._agent, self._coordinators = agent, coordinators
+        self.coordinator = coordinators[0]
         # The coordinator learns from the random bytes whether this worker still has its results.
         self._registration = bytes([_VERSION]) + secrets.token_bytes(_START_BYTES) + bytes([_REVISION])
         self.dismissal: dict[str, Any] | None = None
         """The last task of a training that has ended while this worker was busy."""
 
     async def register(self) -> None:
+        """Asks one coordinator after the other, beginning with the last one that has led."""
+        first = self._coordinators.index(self.coordinator)
+        *others, last = *self._coordinators[first:], *self._coordinators[:first]
+        for coordinator in others:
+            try:
+                return await self._register_at(coordinator)
+            except MyelinError as error:
+                if not is_passing(error):
+                    raise
+        await self._register_at(last)
+
+    async def _register_at(self, coordinator: str) -> None:
+        self.coordinator = coordinator
         try:
             await self._ask("register", self._registration)
         except MyelinError as error:
@@ -62,11 +78,15 @@ class Contact:
                 raise
             raise MyelinError(error.code, error.message, "usage") from error
 
-    async def next_task(self) -> dict[str, Any] | None:
-        """None if there was none for a while."""
+    async def next_task(self, receipts: Receipts | None) -> dict[str, Any] | None:
+        """None if there was none for a while, or a receipt came first."""
         answer = await self._ask("request-task")
         self.dismissal = None
-        return dict(answer.value) if answer.type == "task-assignment" else None
+        if answer.type == "task-assignment":
+            return dict(answer.value)
+        if receipts is not None and answer.value["action"] == "round-receipt":
+            await receipts.check(answer.value["body"])
+        return None
 
     @contextlib.contextmanager
     def while_busy(self) -> Iterator[None]:
@@ -98,4 +118,4 @@ class Contact:
 
     async def _ask(self, action: str, body: bytes = b"") -> Any:
         """Without a timeout, a request waits as long as its answer advances."""
-        return await self._agent.request(self._coordinator, "coordination", {"action": action, "body": body})
+        return await self._agent.request(self.coordinator, "coordination", {"action": action, "body": body})

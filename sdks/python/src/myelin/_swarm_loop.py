@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
+import re
 import time
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -31,6 +33,35 @@ def _life_of(agent: Agent) -> Life | None:
     """A program may pass an object of its own that has some methods of an agent."""
     life = getattr(agent, "_life", None)
     return life if isinstance(life, Life) else None
+
+
+@contextlib.asynccontextmanager
+async def joining(agent: Agent, tokens: str | Sequence[str], patience: float) -> AsyncIterator[list[str]]:
+    """Gives the coordinators that have issued the tokens. One is enough to begin with, since the others may
+    be away; they are added to the list when they are back."""
+    # A token may be wrapped, so it ends where the next one begins.
+    each = re.split(r"(?<=\S)\s+(?=myelin-join-)", tokens if isinstance(tokens, str) else " ".join(tokens))
+    coordinators: list[str] = []
+
+    async def add(token: str) -> None:
+        try:
+            coordinators.append(await join(agent, token, patience))
+        except MyelinError as error:
+            if len(each) > 1:
+                log.warning("this worker cannot join one of its coordinators: %s", error)
+            raise
+
+    attempts = [asyncio.create_task(add(token)) for token in each]
+    try:
+        while not coordinators and (waiting := [one for one in attempts if not one.done()]):
+            await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+        if not coordinators:
+            await attempts[0]
+        yield coordinators
+    finally:
+        for attempt in attempts:
+            attempt.cancel()
+        await asyncio.gather(*attempts, return_exceptions=True)
 
 
 async def join(agent: Agent, token: str, patience: float) -> str:
@@ -79,15 +110,18 @@ async def _join_once(agent: Agent, token: str) -> str:
         raise MyelinError(error.code, f"{error.message}; {hint}", error.kind) from error
 
 
-async def serve(worker: Worker, on_verdict: Callable[[str], None], patience: float) -> None:
-    contact = Contact(worker.agent, worker.coordinator)
+async def serve(
+    worker: Worker, on_verdict: Callable[[str], None], patience: float, coordinators: Sequence[str] = ()
+) -> None:
+    contact = Contact(worker.agent, coordinators or [worker.coordinator])
     failures, away_since, is_warned = 0, 0.0, False
     while True:
         try:
             await contact.register()
             while True:
-                assignment, verdict = await contact.next_task(), None
+                assignment, verdict = await contact.next_task(worker.receipts), None
                 if assignment is not None:
+                    worker.follow(contact.coordinator)
                     with contact.while_busy():
                         if (verdict := await worker.work_on(assignment)) is None:
                             return

@@ -23,6 +23,7 @@ from ._guard_process import GuardError
 from ._metrics import bounded_means, means_of
 from ._pieces import SECONDS, printable
 from ._private_task import LoopChecked, PrivateTask, hides_each_example, require_opacus
+from ._receipts import Receipts
 from ._swarm_contact import is_passing
 from ._swarm_tasks import (
     Evaluate,
@@ -79,10 +80,11 @@ class Worker:
         evaluate: Evaluate | None,
         hides_examples: bool,
         guard: Guard | None = None,
+        receipts: Receipts | None = None,
     ) -> None:
         self.agent, self.coordinator = agent, coordinator
         self.train, self.evaluate, self.hides_examples = train, evaluate, hides_examples
-        self.guard = guard or Guard()
+        self.guard, self.receipts = guard or Guard(), receipts
         self._streams = WeightStreams(agent, coordinator)
         self._compressor = Compressor()
         self._kept: dict[str, _Kept] = {}
@@ -93,6 +95,10 @@ class Worker:
     def advanced(self) -> float:
         """When a computation has last ended or weights have last moved, on the monotonic clock."""
         return max(self._computed, self._streams.advanced)
+
+    def follow(self, coordinator: str) -> None:
+        """Its results go to this coordinator from now on, also those that it has kept."""
+        self.coordinator = self._streams.coordinator = coordinator
 
     async def work_on(self, assignment: dict[str, Any]) -> str | None:
         """Returns what the coordinator says to the result. None if the training has ended."""
@@ -154,7 +160,7 @@ class Worker:
 
     async def _answer(self, kind: str, body: Buffer) -> _Send:
         action, data = await self.guard.call("answer", body, kind=kind, coordinator=self.coordinator)
-        return await self._releaser(action, data)
+        return await self._releaser(action, data, is_update=kind == "aggregation-task")
 
     async def _compute(self, assignment: dict[str, Any], body: Buffer) -> _Send:
         kind, progress = assignment["kind"], self._reporter(assignment["task_id"])
@@ -175,6 +181,8 @@ class Worker:
         if kind == "evaluate":
             return await self._measure(task, is_guarded)
         await self._tell(task.id, "busy", progress=0.0)
+        if self.receipts is not None:
+            await self.receipts.begin(body)
         is_private = hides_each_example(task.parameters)
         update = await (self._train_privately(task, body) if is_private else _call(self.train, task))
         if task.tensors and isinstance(update.weights, Mapping) and not self._has_checked_frozen:
@@ -235,6 +243,8 @@ class Worker:
     async def _send_update(
         self, fields: dict[str, Any], outgoing: Outgoing, confirm: Callable[[], None], task_id: str
     ) -> str:
+        if self.receipts is not None:
+            await self.receipts.remember(outgoing, self.coordinator)
         rest = await self._streams.send_ahead(task_id, outgoing)
         if rest is None:
             return "too-late"
@@ -247,12 +257,14 @@ class Worker:
             confirm()
         return str(answer["action"])
 
-    async def _releaser(self, action: str, body: Buffer) -> _Send:
+    async def _releaser(self, action: str, body: Buffer, *, is_update: bool = False) -> _Send:
         """Sends what the guard has made."""
         prepare = partial(self._streams.prepare, body, is_update=False)
         outgoing = await off_loop(len(body), prepare) if action == "answer" else Outgoing(memoryview(body))
 
         async def send(task_id: str) -> str:
+            if is_update and self.receipts is not None:
+                await self.receipts.remember(outgoing, self.coordinator)
             rest = await self._streams.send_ahead(task_id, outgoing)
             if rest is None:
                 return "too-late"

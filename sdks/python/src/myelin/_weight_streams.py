@@ -60,7 +60,7 @@ class WeightStreams:
     """Keeps the last weights, and what has arrived of the next ones."""
 
     def __init__(self, agent: Agent, coordinator: str) -> None:
-        self._agent, self._coordinator = agent, coordinator
+        self._agent, self.coordinator = agent, coordinator
         self._weights: _Arriving | None = None
         self._arriving: _Arriving | None = None
         self._reported = 0.0
@@ -75,7 +75,7 @@ class WeightStreams:
             self._weights = None
             if size is None:
                 return memoryview(assignment["body"])
-            return await _pieces.fetch(self._agent, self._coordinator, size)
+            return await _pieces.fetch(self._agent, self.coordinator, size)
         if self._weights is None or self._weights.hash != hash:
             if self._arriving is None or (self._arriving.hash, len(self._arriving.file)) != (hash, size):
                 self._arriving = _Arriving(hash, self.memory.take(_pieces.possible_size(size)))
@@ -101,7 +101,7 @@ class WeightStreams:
         """Sends what the message of a result does not carry, and returns the rest. None if it is too late."""
         file, copies = outgoing.file, outgoing.copies
         if outgoing.hash is None:
-            return await _pieces.send_ahead(self._agent, self._coordinator, file)
+            return await _pieces.send_ahead(self._agent, self.coordinator, file)
         head = {"taskId": task_id, "hash": outgoing.hash, "bytes": len(file), "copies": copies}
         async with self._open("neural-update", head) as (stream, answer):
             if _is_too_late(answer):
@@ -145,7 +145,7 @@ class WeightStreams:
         """However a stream ends early, another one can go on."""
         self._reported = time.monotonic()
         try:
-            async with await self._agent.stream(self._coordinator, type) as stream:
+            async with await self._agent.stream(self.coordinator, type) as stream:
                 await stream.write(json.dumps(head, separators=(",", ":")) + "\n")
                 yield stream, await _line(stream)
         except (MyelinError, KeyError, StopAsyncIteration, TypeError, ValueError) as error:

@@ -67,6 +67,11 @@ class Training:
     ``aggregate`` replaces the mean: it gets the number of a round, the weights before it and the updates, and
     returns the next weights. ``log_to`` is a ``SummaryWriter`` of TensorBoard or the module ``mlflow``.
 
+    With ``standbys=2``, ``standby_tokens`` has a token for each of two further coordinators, of which one
+    takes over if this one fails. They are trainings with the same arguments, and with that token as ``join``.
+    A worker needs one of the ``tokens`` of each. The loop of a standby gives the rounds when it takes over, or
+    at the end.
+
     An error of the training is raised as :class:`MyelinError` by the loop over its rounds, or else at the end
     of the block."""
 
@@ -85,6 +90,8 @@ class Training:
         on_progress: Callable[[Progress], object] | None = None,
         aggregate: Aggregate | None = None,
         log_to: Any = None,
+        standbys: int | None = None,
+        join: str | None = None,
         **options: str | float | bool | Path | Sequence[str] | None,
     ) -> None:
         if (workers is None) == (not sites):
@@ -95,6 +102,8 @@ class Training:
         if not callable(values) and any("=" in name for name in values or ()):
             raise MyelinError("CLI_USAGE", 'the name of a value cannot contain "="', "usage")
         self.tokens: list[str] = []
+        self.standby_tokens: list[str] = []
+        self.__join, self.__is_entering_cluster = join, standbys is not None or join is not None
         # NumPy knows bfloat16 only through another package, whose type the caller then has.
         self._types = {name: one.dtype for name, one in weights.items() if hasattr(one, "astype")}
         self._scratch = tempfile.TemporaryDirectory(prefix="myelin-training-")
@@ -111,6 +120,9 @@ class Training:
             "listen": listen,
             "sites": (sites if isinstance(sites, str) else ",".join(sites)) or None,
             "aggregate": aggregate is not None,
+            "standbys": standbys,
+            # Other users of the machine could read a token among the arguments.
+            "join": None if join is None else "-",
         }
         self._options |= {"wait": deadline, "min_agents": quorum, **options}
         self._process: asyncio.subprocess.Process | None = None
@@ -136,9 +148,12 @@ class Training:
                 env=_runtime.environment(),
                 limit=_LINE_BYTES_MAX,
             )
+            if self.__join is not None and self._process.stdin is not None:
+                self._process.stdin.write(f"{''.join(self.__join.split())}\n".encode())
             self._reader = asyncio.create_task(self._read(self._process))
             self._reader.add_done_callback(lambda _: self._news.set())
-            while len(self.tokens) < int(self._options["tokens"] or 0) and await self._wait():
+            tokens = int(self._options["tokens"] or 0)
+            while (len(self.tokens) < tokens or self.__is_entering_cluster) and await self._wait():
                 pass
         except BaseException:
             await self._close()
@@ -288,7 +303,16 @@ class Training:
             log.log(logging.INFO if is_usual else logging.WARNING, "%s", printable(line["text"]))
         elif line.get("event") == "token":
             self.tokens.append(line["token"])
+        elif line.get("event") == "standby-token":
+            self.standby_tokens.append(line["token"])
+        elif event.get("kind") == "standing-by":
+            self.__is_entering_cluster = False
+        elif event.get("kind") == "leading":
+            log.info("this coordinator leads")
         elif event.get("kind") == "model-measured":
+            # A coordinator that leads for the second time reports the earlier rounds again.
+            if self.__last is not None and event["round"] <= self.__last.round:
+                return
             self.__last = round_of(event, self.__files.take(event["round"]))
             self.__ungiven.append(self.__last)
             if self.__log is not None and event["round"] > self.__earlier:

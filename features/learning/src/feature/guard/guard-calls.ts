@@ -2,11 +2,14 @@
 // and of a body as little-endian 32-bit numbers, the header as JSON, and the body. The first frame names the agent that
 // signs. A `begin` with `hasLastWeights` has no body, and takes that of the one before.
 
-import { emptyBytes, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
+import { emptyBytes, hexDecode, MyelinError, utf8Decode, utf8Encode } from '@myelin/base'
 import { usageError } from '@myelin/command'
-import { type AgentId, agentIdOf } from '@myelin/identity'
+import { type AgentId, agentIdOf, publicKeyOf } from '@myelin/identity'
 import type { WholeTask } from '../../own-model/hiding.ts'
 import { type GuardParts, UpdateGuard } from '../../own-model/update-guard.ts'
+import { ReceiptChecker } from '../../receipts/receipt-checker.ts'
+import { receiptAction } from '../../receipts/receipt-notice.ts'
+import type { ReceiptEvent } from '../../rounds/events.ts'
 
 const headerBytesMax = 2 ** 20
 
@@ -21,6 +24,13 @@ type Call =
       readonly bounds?: Record<string, number>
     }
   | { readonly call: 'answer'; readonly kind: string; readonly coordinator: AgentId }
+  | ({ readonly call: 'receipt' } & SentUpdates)
+
+/** What the worker's agent has sent last, with hashes in hex. */
+interface SentUpdates {
+  readonly agent: AgentId
+  readonly sent: readonly { commitment: string; before: string; coordinator: AgentId }[]
+}
 
 export interface GuardLink {
   readonly input: AsyncIterable<Uint8Array>
@@ -75,9 +85,24 @@ async function answer(guard: UpdateGuard, call: Call, body: Uint8Array) {
       return await guard.measure(call.metrics, call.examples, call.bounds)
     case 'answer':
       return await guard.answer(call.kind, body, call.coordinator)
+    case 'receipt':
+      return { ...checkedReceipt(call, body), body: emptyBytes }
     default:
       throw usageError('this call is unknown; use a Python package of the same version')
   }
+}
+
+function checkedReceipt({ agent, sent }: SentUpdates, body: Uint8Array): ReceiptEvent | undefined {
+  const events: ReceiptEvent[] = []
+  const checker = new ReceiptChecker(publicKeyOf(agent), (event) => events.push(event))
+  for (const { commitment, before, coordinator } of sent)
+    checker.remember({
+      commitment: hexDecode(commitment)!,
+      before: hexDecode(before)!,
+      coordinator,
+    })
+  checker.take({ action: receiptAction, body })
+  return events[0]
 }
 
 class Input {

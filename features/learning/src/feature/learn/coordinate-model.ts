@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { mib } from '@myelin/base'
 import { CliError, tellingStop } from '@myelin/command'
+import { publicKeyOf } from '@myelin/identity'
 import { modelWeightsMax } from '../../limits.ts'
 import type { CheckpointStore } from '../../own-model/model-checkpoint.ts'
 import type { ModelPlan } from '../../own-model/model-events.ts'
@@ -15,6 +16,7 @@ import {
   openCoordinator,
   whatStays,
 } from '../swarm/coordinate-training.ts'
+import { withStandbys } from '../swarm/coordinators.ts'
 import type { TrainingLine } from '../swarm/events.ts'
 import { frozenNames } from './model-options.ts'
 import type { Steered } from './steering.ts'
@@ -68,23 +70,28 @@ export async function coordinateModel(
     ...fileStore(home),
     putParts: (key, parts) => writeFileAtomic(join(home, key), parts),
   }
-  const training = trainModel(
-    {
-      ...steered.hooks,
-      agent,
-      plan,
-      signal,
-      clock: systemClock,
-      random: systemRandom,
-      logger: await host.stderrLogger(),
-      store,
-      folder: home,
-      onTurn,
-      onEvent: (swarm) => say({ event: 'swarm', swarm }),
-    },
-    model,
-  )
-  await tellingStop(training, whatStays(home))
+  const logger = await host.stderrLogger()
+  await withStandbys(options.role, { agent, say, logger, signal }, (cluster) => {
+    const training = trainModel(
+      {
+        ...steered.hooks,
+        agent,
+        plan,
+        signal,
+        clock: systemClock,
+        random: systemRandom,
+        logger,
+        store,
+        cluster,
+        signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
+        folder: home,
+        onTurn,
+        onEvent: (swarm) => say({ event: 'swarm', swarm }),
+      },
+      model,
+    )
+    return tellingStop(training, whatStays(home))
+  })
 }
 
 /** The folder has a copy of the first weights, because their file may be gone at a restart. `unstored` is for that copy. */

@@ -15,6 +15,7 @@ import { SiteExperiment } from '../sites/site-experiment.ts'
 import { listenBeside } from '../sites/training-addresses.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { coordinateTraining, trainingOf } from '../swarm/coordinate-training.ts'
+import type { StandbyRole } from '../swarm/coordinators.ts'
 import type { TrainingLine } from '../swarm/events.ts'
 import type { TableTrainingParts } from '../tables/coordinate-tables.ts'
 import { isOnTables, readingWords, tablePlanOf } from '../tables/table-plan.ts'
@@ -55,6 +56,8 @@ export interface LastingTrainingOptions {
   readonly steering: Steering | undefined
   /** Only with standing sites. */
   readonly experiment?: ExperimentPlan | undefined
+  /** Only with standby coordinators. */
+  readonly role?: StandbyRole | undefined
   readonly program: ProgramLink
   readonly listen: readonly string[]
   readonly output: Output
@@ -93,6 +96,7 @@ export class LastingTraining {
         options.listen.length > 0 ? options.listen : (before?.listen ?? defaultListen(options)),
       ...(options.steering && { steering: options.steering }),
       ...(digits && { plan: digits.plan }),
+      ...(options.role && { standbys: options.role.standbys }),
     }
     if (before !== undefined) await recoverResults(home, record)
     const here = options.here ?? (hasModel || (tables && given.data === undefined) ? 0 : 1)
@@ -120,8 +124,8 @@ export class LastingTraining {
   }
 
   async run(): Promise<void> {
-    const { given, home, host, signal } = this.#options
-    const coordinator = { home, listen: this.#record.listen, tokens: String(this.#tokens) }
+    const { given, home, host, role, signal } = this.#options
+    const coordinator = { home, role, listen: this.#record.listen, tokens: String(this.#tokens) }
     const noMesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
     const alone = { standbys: undefined, join: undefined }
     const say = (line: TrainingLine) => this.#hear(line)
@@ -245,8 +249,12 @@ export class LastingTraining {
       this.#giveToken(line.token)
       return
     }
-    this.#recorder.hear(line)
     const { output } = this.#options
+    if (line.event === 'standby-token') {
+      output.record(line, () => `token for another coordinator (--join): ${line.token}`)
+      return
+    }
+    this.#recorder.hear(line)
     if (output.isJson) output.record(line, () => '')
     else if (this.#block === undefined) this.#tellPlainly(line)
     for (const note of gapNotes(this.#record, line)) this.#note(note)
@@ -297,7 +305,9 @@ export class LastingTraining {
   #tellPlainly(line: TrainingLine): void {
     if (line.event === 'connected')
       this.#note(`${printable(line.name, 40)} has joined as ${line.agent}`)
+    if (line.event === 'standby') this.#note(`${line.agent} stands by`)
     if (line.event !== 'swarm') return
+    if (line.swarm.kind === 'leading') this.#note('this coordinator leads')
     if (line.swarm.kind === 'waiting' && this.#record.state === 'training')
       this.#note(`waiting for workers: ${line.swarm.workers} of ${line.swarm.wanted} are here`)
     if (line.swarm.kind === 'round-finished' || line.swarm.kind === 'model-measured') {

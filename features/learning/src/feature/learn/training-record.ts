@@ -91,6 +91,10 @@ export interface TrainingRecord {
   readonly options: LearnOptionValues
   /** Those that a later start may change. */
   readonly steering?: Steering
+  /** Only with standby coordinators: how many of them this one has invited, which is 0 for those. */
+  readonly standbys?: number
+  /** Whether another coordinator leads. */
+  isStandingBy?: boolean
   readonly rounds: number
   /** How many workers the training waits for. */
   readonly wanted: number
@@ -223,6 +227,10 @@ function enterEvent(record: TrainingRecord, event: SwarmEvent | ModelEvent): boo
       if (worker) worker.progress = event.bytes / event.total
       if (worker && event.bytes < event.total) worker.transfer = event.direction
       return false
+    case 'leading':
+    case 'standing-by':
+      record.isStandingBy = event.kind === 'standing-by'
+      return true
     case 'round-started':
       record.state = 'training'
       return true

@@ -87,6 +87,8 @@ function headline(record: TrainingRecord, home: string): string {
   const last = results.at(-1)
   const state = stateOf(record)
   const here = workers.filter((worker) => worker.state === 'idle' || worker.state === 'busy')
+  if (record.isStandingBy && state !== 'ended' && state !== 'stopped')
+    return 'standing by: this coordinator takes over if the leader fails'
   if (state === 'waiting') return `waiting for workers: ${here.length} of ${wanted} are here`
   const done = `round ${last?.round ?? 0} of ${rounds}`
   const metric = mainMetric(record)

@@ -5,13 +5,12 @@ import { tellingStop, usageError } from '@myelin/command'
 import type { AuditRecord } from '@myelin/guard/audit'
 import type { StatusUpdate } from '@myelin/wire'
 import type { SwarmPlan } from '../../digits/plan.ts'
-import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
 import type { BudgetEntry } from '../../digits/swarm-budget.ts'
 import type { Network } from '../../network.ts'
 import type { OnTurn, SwarmEvent } from '../../rounds/events.ts'
 import type { TrainingAgent, TrainingHost } from '../host.ts'
 import { keepingEarlierNoise, type TrainingPlace } from '../migrations/earlier-noise.ts'
-import { joinCoordinators, standbysOf } from './coordinators.ts'
+import { type StandbyRole, standbyRoleOf, withStandbys } from './coordinators.ts'
 import type { CoordinatorLine } from './events.ts'
 import { type SwarmMeshOptions, swarmMesh } from './mesh-options.ts'
 import { planOf, type TrainingOptionValues, wholeNumber } from './training-options.ts'
@@ -27,6 +26,7 @@ export interface CoordinatorOptions extends SwarmMeshOptions {
   readonly tokens: string | undefined
   /** Whether the audit log of the home records what each round costs in privacy. */
   readonly audit?: boolean
+  readonly role?: StandbyRole | undefined
 }
 
 export interface TrainingCoordinatorOptions extends CoordinatorOptions, TrainingOptionValues {
@@ -52,7 +52,7 @@ export async function coordinateTraining(
   options: TrainingCoordinatorOptions,
   { host, say, onTurn, onPlan, signal, gatherMs, epsilonBefore }: CoordinatorParts,
 ): Promise<void> {
-  const standbys = standbysOf(options)
+  const given = standbyRoleOf(options)
   const [system, learning, { publicKeyOf }] = await Promise.all([
     import('@myelin/base/system'),
     import('../../index.ts'),
@@ -64,16 +64,8 @@ export async function coordinateTraining(
   const members = plan.workers + (plan.hasSecondServer === true ? 1 : 0)
   using _lock = (await import('../training-folder.ts')).lockTraining(options.home)
   await onPlan?.(plan)
-  await using agent = await openCoordinator(options, { host, members, say })
-  const coordinators = await joinCoordinators({
-    agent,
-    options,
-    standbys,
-    say,
-    clock: systemClock,
-    logger,
-    signal,
-  })
+  await using agent = await openCoordinator({ ...options, role: given }, { host, members, say })
+  const role = given ?? (agent.cluster.isMember ? { standbys: 0 } : undefined)
   using trips = sampleRoundTrips(agent)
   const parts = {
     signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
@@ -87,7 +79,7 @@ export async function coordinateTraining(
     ...(gatherMs !== undefined && { gatherMs }),
     epsilonBefore,
     onTurn,
-    onEvent: (swarm: SwarmEvent | LeadershipEvent) => {
+    onEvent: (swarm: SwarmEvent) => {
       say({ event: 'swarm', swarm })
       const status = progressOf(swarm, plan.rounds)
       if (status !== undefined) void host.shareProgress(agent, status)
@@ -103,14 +95,12 @@ export async function coordinateTraining(
     },
   }
   const store = options.home === undefined ? memoryStore() : fileStore(options.home)
-  const training =
-    coordinators === undefined
-      ? learning.runSwarmCoordinator({ ...parts, store })
-      : learning.runReplicatedCoordinator({ ...parts, cluster: agent.cluster })
-  const outcome = await tellingStop(training, whatStays(options.home))
-  say({ event: 'refusals', counts: agent.security.log.counts })
-  say({ event: 'finished', outcome, roundTripMs: trips.samples })
-  await coordinators?.takeLeave()
+  await withStandbys(role, { agent, say, logger, signal }, async (cluster) => {
+    const training = learning.runSwarmCoordinator({ ...parts, store, cluster })
+    const outcome = await tellingStop(training, whatStays(options.home))
+    say({ event: 'refusals', counts: agent.security.log.counts })
+    say({ event: 'finished', outcome, roundTripMs: trips.samples })
+  })
 }
 
 /** What a user should know who stops a coordinator. */
@@ -140,6 +130,8 @@ export async function openCoordinator(
   })
   agent.sessions.watch((event) => {
     if (event.kind !== 'connected') return
+    // The other coordinators are no workers.
+    if (options.role !== undefined && event.peer.roles.includes('member')) return
     const { agent: id, name, security, transport } = event.peer
     say({ event: 'connected', agent: id, name, security, transport })
   })
@@ -157,7 +149,7 @@ function trainingRecord(entry: BudgetEntry, atMs: number): AuditRecord {
 }
 
 /** What the dashboards of the mesh show. */
-function progressOf(swarm: SwarmEvent | LeadershipEvent, rounds: number): StatusUpdate | undefined {
+function progressOf(swarm: SwarmEvent, rounds: number): StatusUpdate | undefined {
   const taskId = 'training'
   if (swarm.kind === 'round-started') {
     const detail = `Round ${swarm.round} of ${rounds}`

@@ -3,8 +3,7 @@
 
 import { join } from 'node:path'
 import { CliError, printable } from '@myelin/command'
-import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
-import type { SwarmEvent } from '../../rounds/events.ts'
+import type { LeadershipEvent, SwarmEvent } from '../../rounds/events.ts'
 import { Child, type ChildExit, reasonOf } from './child.ts'
 import type { CoordinatorLine } from './events.ts'
 import { listenAddresses, type SwarmTransport } from './transports.ts'
@@ -169,6 +168,6 @@ export class CoordinatorProcesses {
   }
 }
 
-function isLeadership(event: SwarmEvent | LeadershipEvent): event is LeadershipEvent {
+function isLeadership(event: SwarmEvent): event is LeadershipEvent {
   return event.kind === 'leading' || event.kind === 'standing-by'
 }

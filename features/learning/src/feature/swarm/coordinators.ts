@@ -1,9 +1,11 @@
 // Several coordinators of one training. They form a cluster, in which one leads and the others stand
 // by. The first one founds it, prints a token for each of the others, and adds them as they come.
 
-import { type Clock, describeError, type Logger, sleep } from '@myelin/base'
-import { type OptionSpecs, usageError } from '@myelin/command'
+import { describeError, type Logger, sleep } from '@myelin/base'
+import { systemClock as clock } from '@myelin/base/system'
+import { CliError, type OptionSpecs, usageError } from '@myelin/command'
 import type { PeerInfo } from '@myelin/fabric'
+import type { TrainingCluster } from '../../standby/training-cluster.ts'
 import type { TrainingAgent } from '../host.ts'
 import type { CoordinatorLine } from './events.ts'
 import { wholeNumber } from './training-options.ts'
@@ -33,72 +35,84 @@ const farewellMs = 3_000
 interface StandbyOptions {
   readonly standbys: string | undefined
   readonly join: string | undefined
-  readonly discovery: string | undefined
+  readonly discovery?: string | undefined
 }
 
-export interface CoordinatorsParts {
-  readonly agent: TrainingAgent
-  readonly options: StandbyOptions
-  /** What `standbysOf` returns. */
+/** The place of one coordinator among several. */
+export interface StandbyRole {
+  /** The number of others for which this one makes tokens. It is 0 for those others. */
   readonly standbys: number
+  /** Gives the token with which it joins the first one. */
+  readonly token?: () => Promise<string>
+  /** Whether the training is new, so that a cluster of the agent would be that of something else. */
+  readonly isNew?: boolean
+}
+
+interface CoordinatorsParts {
+  readonly agent: TrainingAgent
   readonly say: (line: CoordinatorLine) => void
-  readonly clock: Clock
   readonly logger: Logger
   readonly signal: AbortSignal
 }
 
-export interface Coordinators {
-  /** Waits until the others know how the training ended. */
-  takeLeave(): Promise<void>
-}
-
-/** The number of other coordinators for which this one makes tokens. */
-export function standbysOf({ standbys, join, discovery }: StandbyOptions): number {
+/** Undefined for a coordinator that is alone. */
+export function standbyRoleOf({
+  standbys,
+  join,
+  discovery,
+}: StandbyOptions): StandbyRole | undefined {
   const count = wholeNumber('standbys', standbys, 1, standbysMax) ?? 0
+  if (count === 0 && join === undefined) return undefined
   if (count > 0 && join !== undefined)
     throw usageError('give --standbys to the first coordinator and --join to the others')
   // In a mesh, coordinators have a role that is too small for a cluster.
-  if ((count > 0 || join !== undefined) && discovery !== undefined)
+  if (discovery !== undefined)
     throw usageError('coordinators that stand by need tokens; leave out --discovery')
-  return count
+  if (join === undefined) return { standbys: count }
+  return { standbys: 0, token: join === '-' ? readInput : async () => join }
 }
 
-/** Resolves when this agent is in the cluster of the coordinators; to undefined if it is alone. */
-export async function joinCoordinators(
+/** Runs a training, with the cluster of its coordinators if it has a `role` among several. */
+export async function withStandbys<Outcome>(
+  role: StandbyRole | undefined,
   parts: CoordinatorsParts,
-): Promise<Coordinators | undefined> {
-  const { agent, options, standbys, say, clock, signal } = parts
-  const { cluster } = agent
-  if (standbys === 0 && options.join === undefined && !cluster.isMember) return undefined
-  if (!cluster.isMember && options.join !== undefined) {
-    const token = options.join === '-' ? await readInput() : options.join
-    await agent.join(token, { roles: ['member'], signal })
-    await cluster.start([])
-  } else if (!cluster.isMember) {
-    await cluster.start([agent.id])
-    for (let i = 0; i < standbys; i += 1) {
-      const token = await agent.invite({ roles: ['member'], isSwarm: true })
-      say({ event: 'standby-token', token })
-    }
-  }
+  train: (cluster: TrainingCluster | undefined) => Promise<Outcome>,
+): Promise<Outcome> {
+  if (role === undefined) return await train(undefined)
+  const { agent, signal } = parts
+  if (!agent.cluster.isMember) await enterCluster(role, parts)
+  else if (role.isNew)
+    throw new CliError(
+      'CLI_HOME',
+      'the agent of this folder is in a cluster already; name another folder with --home',
+    )
   const ended = new AbortController()
-  if (standbys > 0) void addStandbys({ ...parts, signal: AbortSignal.any([signal, ended.signal]) })
-  return {
-    takeLeave: async () => {
-      ended.abort()
-      await sleep(clock, farewellMs, signal).catch(() => {})
-    },
+  if (role.standbys > 0)
+    void addStandbys({ ...parts, signal: AbortSignal.any([signal, ended.signal]) })
+  try {
+    return await train(agent.cluster)
+  } finally {
+    ended.abort()
+    await sleep(clock, farewellMs, signal).catch(() => {})
   }
+}
+
+async function enterCluster(
+  { standbys, token }: StandbyRole,
+  { agent, say, signal }: CoordinatorsParts,
+): Promise<void> {
+  if (standbys === 0) {
+    if (token === undefined)
+      throw usageError('this coordinator has yet to join the first one; give --join TOKEN')
+    await agent.join(await token(), { roles: ['member'], signal })
+  }
+  await agent.cluster.start(standbys === 0 ? [] : [agent.id])
+  for (let i = 0; i < standbys; i += 1)
+    say({ event: 'standby-token', token: await agent.invite({ roles: ['member'], isSwarm: true }) })
 }
 
 /** Workers have another role, so every connected member is a coordinator. */
-async function addStandbys({
-  agent,
-  say,
-  clock,
-  logger,
-  signal,
-}: CoordinatorsParts): Promise<void> {
+async function addStandbys({ agent, say, logger, signal }: CoordinatorsParts): Promise<void> {
   while (!signal.aborted) {
     try {
       const { voters } = (await agent.cluster.status()).members

@@ -1,7 +1,6 @@
 // The events that the processes of a swarm write to their standard outputs, as one JSON value per
 // line. The supervisor validates them, although they come from its own children.
 
-import type { LeadershipEvent } from '../../digits/replicated-coordinator.ts'
 import type { SwarmOutcome } from '../../digits/swarm-coordinator.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
 import type { Prio3Choice } from '../../prio3/engines/prio3-gpu.ts'
@@ -22,7 +21,7 @@ export type CoordinatorLine =
       readonly security: string
       readonly transport: string
     }
-  | { readonly event: 'swarm'; readonly swarm: SwarmEvent | LeadershipEvent }
+  | { readonly event: 'swarm'; readonly swarm: SwarmEvent }
   | { readonly event: 'refusals'; readonly counts: Readonly<Record<string, number>> }
   | {
       readonly event: 'finished'

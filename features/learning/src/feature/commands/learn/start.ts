@@ -10,6 +10,7 @@ import type { TrainingHost } from '../../host.ts'
 import { LastingTraining } from '../../learn/lasting-training.ts'
 import { givenOptions, isOwnModel, learnOptions } from '../../learn/learn-options.ts'
 import { refuseModelOptions } from '../../learn/model-options.ts'
+import { givenRole, lastingRole } from '../../learn/standby-role.ts'
 import { steeringOf, steeringOptions } from '../../learn/steering.ts'
 import {
   readRecordIfAny,
@@ -19,6 +20,7 @@ import {
   trainingHomeOption,
 } from '../../learn/training-record.ts'
 import { planExperiment } from '../../sites/experiment-plan.ts'
+import { standbyOptions } from '../../swarm/coordinators.ts'
 import { orProgramGone } from '../../swarm/parent.ts'
 import { wholeNumber } from '../../swarm/training-options.ts'
 
@@ -31,6 +33,7 @@ export const learnStart = define({
     'Trains on this machine, and prints a command for each further worker. Run these on other machines, and send them over a channel that you trust. With --target, it trains on the tables of all workers. Otherwise it begins when all are there, or after a minute.',
     'The folder of the training keeps everything. Run the command again to go on after a stop. "myelin learn status" shows the training from another terminal, and "myelin learn export" takes the result away.',
     'By default, only agents on this machine can join. For others, add --listen /ip4/0.0.0.0/tcp/4001.',
+    'With --standbys 2, two further coordinators follow the training, and one of them takes over if this one fails. Start them with the same training options and --join. Each worker then needs a token of each coordinator.',
   ],
   options: {
     ...learnOptions,
@@ -59,6 +62,7 @@ export const learnStart = define({
         'Let a training on tables go on with N sites if the others are lost (default: all, or two thirds with --average). For your own model, the fewest updates of a round (default 1).',
     },
     ...steeringOptions,
+    ...standbyOptions,
     program: {
       kind: 'text',
       value: 'PATH',
@@ -98,6 +102,7 @@ export const learnStart = define({
   ],
   run: async ({ host, options, output, signal: stop }) => {
     using program = options.attached ? orProgramGone(stop) : undefined
+    const role = await givenRole(options)
     if (options.attached && !options['ask-values']) process.stdin.resume()
     const signal = program?.signal ?? stop
     const home = options.home ?? trainingHome
@@ -136,6 +141,10 @@ export const learnStart = define({
       given: before === undefined ? given : continued(before, given, home),
       steering,
       experiment,
+      role: lastingRole(role, stored, {
+        options: before?.options ?? given,
+        hasSites: experiment !== undefined,
+      }),
       program: {
         isAttached: options.attached,
         asksValues: options['ask-values'],
@@ -167,16 +176,22 @@ function withSites(
   return { ...given, agents: `${sites}` }
 }
 
-/** A training on tables that has stopped in its survey has nothing to go on with, so other options may mend it. */
+/**
+ * A training on tables that has stopped in its survey has nothing to go on with, and neither has a standby whose options
+ * were not those of the others. So other options may correct them.
+ */
 function isToReplace(
   stored: TrainingRecord,
   given: TrainingRecord['options'],
   home: string,
 ): boolean {
+  const isIdleStandby = stored.standbys === 0 && stored.results.length === 0
   const hasNothing =
     stored.options.target !== undefined && !existsSync(join(home, 'table.checkpoint'))
-  const isOther = given.target !== undefined && !isDeepStrictEqual(given, stored.options)
-  return hasNothing && isOther && stateOf(stored) === 'stopped'
+  const isOther = !isDeepStrictEqual(given, stored.options)
+  const isCorrection =
+    given.target === undefined ? isIdleStandby && isOwnModel(given.model) : hasNothing
+  return isCorrection && isOther && stateOf(stored) === 'stopped'
 }
 
 /** Returns the options with which a training goes on. That of your own model may get more rounds. */

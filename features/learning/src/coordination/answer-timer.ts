@@ -1,9 +1,9 @@
-// The time that a worker has for one step of a masked sum. Only a transfer that advances renews it, or the answer of
+// The time that a worker has for one question. Only its progress renews it, or the answer of
 // another worker. One absence is not charged, but a worker that comes and goes gains nothing.
 
 import type { Clock, Timer } from '@myelin/base'
 
-interface AnswerTimes {
+export interface AnswerTimes {
   readonly clock: Clock
   readonly waitMs: number
   /** How long the worker may be away. */

@@ -5,6 +5,8 @@ import type { Coordinator } from '@myelin/fabric'
 
 /** The kind of the last task. */
 export const farewellKind = 'end'
+/** The kind of the last task of a training that cannot go on. */
+export const failureKind = 'failed'
 
 /** A worker that has just sent its result asks for more within a round trip. One that hangs never does. */
 const farewellMsMax = 3_000
@@ -22,7 +24,7 @@ export async function dismissWorkers(
   round: number,
   { clock, signal, failure }: FarewellOptions,
 ): Promise<void> {
-  const kind = failure === undefined ? farewellKind : 'failed'
+  const kind = failure === undefined ? farewellKind : failureKind
   const task = { taskId: 'end', kind, round, parameters: {}, body: utf8Encode(failure ?? '') }
   const options = { clock, signal, timeoutMs: farewellMsMax, what: 'the workers' }
   // The training is complete, whoever has not heard it.
