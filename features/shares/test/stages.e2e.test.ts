@@ -252,7 +252,8 @@ test(
     assert.deepEqual([lastStart(ann).weight_bytes_max, await served(bob)], [1e9, ['0-29']])
     assert.match((await attempt(ann, `${chat} --layers none`)).stderr, /cannot listen on port/)
 
-    const own = fs.readFileSync(join(ann.home, 'chat-owner.key'), 'utf8')
+    const own = await say(ann, 'stage key owner')
+    assert.equal(fs.readFileSync(join(ann.home, 'chat-owner.key'), 'utf8'), own)
     const key = await say(ann, 'stage key cleo')
     const statuses = [await ask(own), await ask(key), await ask(key, 'legal'), await ask('guess')]
     assert.deepEqual(statuses, [200, 200, 200, 401])

@@ -47,6 +47,10 @@ class Placement(unittest.TestCase):
         offers = {"a": serving(0, 10), "b": Offer(10, range(10)), "c": Offer(10, range(10))}
         self.assertEqual(plan(offers, [range(10, 20)], 20), dict.fromkeys("abc", range(10)))
 
+    def test_only_one_machine_moves_at_a_time_for_a_spare_copy(self):
+        planned = plan({"a": serving(0, 10), "b": serving(4, 2)}, [range(2, 12)] * 2 + [range(12, 22)], 22)
+        self.assertEqual(planned["a"], range(10))
+
     def test_the_model_becomes_whole_whenever_the_memory_suffices(self):
         for seed in range(300):
             chance = random.Random(seed)

@@ -128,6 +128,17 @@ class Chat(SplitCase):
         edited = [*turns[:2], {"role": "user", "content": "and before?"}]
         self.assertEqual([self.text(edited), self.text(edited)], [self.local(edited)] * 2)
 
+    def test_a_cache_that_a_stage_has_lost_is_not_used_and_a_long_prompt_comes_in_parts(self):
+        self.start(memory_bytes_max=8_000_000)
+        turns = said(long := "word " * 300)
+        turns = said(long, self.text(turns, top_logprobs=None), long[:300])
+        self.stages[1].close()
+        self.serve(1, self.model, THIRDS[1])
+        self.eventually(lambda: self.stages[0].describe()["sessions"] == 0)
+        second = self.ask(turns)
+        self.assertEqual(second.usage.prompt_tokens_details.cached_tokens, 0)
+        self.assertEqual(second.choices[0].message.content, self.local(turns))
+
     def test_idle_conversations_give_way_when_a_stage_is_full(self):
         self.start(memory_bytes_max=120_000)
         for at in range(8):
@@ -227,6 +238,7 @@ class Outputs(unittest.TestCase):
             (TAGGED, f"<tool_call>{unknown}</tool_call>", tools, (unknown, [], "")),
             (TAGGED, call[22:], tools | {"tool_choice": "required"}, ("", [found], "")),
             (TAGGED, call[31:], tools | {"tool_choice": WEATHER}, ("", [found], "")),
+            (TAGGED + "<think>", call[22:], tools | {"tool_choice": "required"}, ("", [found], "")),
             (LLAMA, '{"name": "weather", "parameters": {"city": "Köln"}}', tools, ("", [found], "")),
             (LLAMA, 'Write {"a": 1}.', tools, ('Write {"a": 1}.', [], "")),
         ):

@@ -27,8 +27,8 @@ class Placing(SplitCase):
         self.enterContext(mock.patch.object(_offer, "_ROUND_SECONDS", 0.05))
         self.model = self.saved()
 
-    def offer(self, at, layers, folder=None):
-        return self.serve(at, folder or self.model, None, weight_bytes_max=layers * LAYER_BYTES)
+    def offer(self, at, layers, **options):
+        return self.serve(at, self.model, None, weight_bytes_max=layers * LAYER_BYTES, **options)
 
     def layers(self, *stages):
         return sorted((one.describe()["first"], one.describe()["last"]) for one in stages)
@@ -59,6 +59,14 @@ class Placing(SplitCase):
         self.addCleanup(self.servers[2].call, "trust-add", agent=self.servers[1].id, roles=["member"])
         with self.assertLogs("myelin", logging.WARNING):
             self.assertEqual(self.layers(self.offer(2, 3)), [(0, 2)])
+
+    def test_a_stage_for_some_callers_is_a_copy_only_for_those(self):
+        with self.assertLogs("myelin", logging.WARNING):
+            first = self.offer(0, 3, owners=[self.alice.id])
+            self.assertEqual(self.layers(first, self.offer(1, 3, owners=[self.alice.id])), [(0, 2), (3, 5)])
+        with self.assertLogs("myelin", logging.WARNING) as logged:
+            self.offer(2, 3)
+        self.assertIn("no machine has room for the layers 3-5", logged.output[0])
 
     def test_all_layers_are_served_if_they_fit_and_too_little_memory_is_named(self):
         self.assertEqual(self.layers(self.offer(0, 100)), [(0, 5)])

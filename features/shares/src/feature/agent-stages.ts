@@ -109,7 +109,7 @@ export class Stages {
 
   /** The models of the chat servers that run. */
   chatModels(): ChatModel[] {
-    const key = async () => (await ownerKey(this.#host.home.path ?? '')).key
+    const key = () => ownerKey(this.#host.home.path ?? '')
     return this.list().flatMap(({ run: { state, served } }) => {
       const { url = '', models = [] } = state === 'running' ? served : {}
       return models.map((model) => ({ model, url, key }))

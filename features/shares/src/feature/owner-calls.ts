@@ -13,7 +13,7 @@ import type { MethodCalls } from '@myelin/feature'
 import { type AgentId, parseAgentId } from '@myelin/identity'
 import { inputError } from '../errors.ts'
 import { offerCheckMs } from '../limits.ts'
-import { chatKeys } from '../stage/chat-keys.ts'
+import { chatKeys, issueKey } from '../stage/chat-keys.ts'
 import { notOffered, type ShareTerms } from './agent-shares.ts'
 import { requireStageRoles } from './agent-stages.ts'
 import type { Asking, Change, ForwardEvent, OwnerEvent, ShareMethods, Stored } from './methods.ts'
@@ -43,9 +43,8 @@ export const ownerCalls: MethodCalls<OwnerMethods, ShareCall> = {
   },
 
   async 'share-chat-key'({ user, revoke }, call) {
-    const keys = chatKeys(homeOf(call))
-    if (!revoke) return { key: keys.issue(user) }
-    if (keys.revoke(user)) return {}
+    if (!revoke) return { key: await issueKey(homeOf(call), user) }
+    if (chatKeys(homeOf(call)).revoke(user)) return {}
     throw inputError(`${user} has no key; "myelin stage usage" shows who has one`)
   },
 

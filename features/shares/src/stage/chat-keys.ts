@@ -13,11 +13,17 @@ export function chatKeys(home: string): ClientTokens {
 }
 
 /** The key of the user `owner` stands in a file, because the output of a service ends up in logs. */
-export async function ownerKey(home: string): Promise<{ key: string; path: string }> {
+export async function ownerKey(home: string): Promise<string> {
   const [keys, path] = [chatKeys(home), join(home, chatFiles.ownerKey)]
   const stored = (await readFile(path, 'utf8').catch(() => '')).trim()
-  if (keys.nameOf(stored) === owner) return { key: stored, path }
-  const key = keys.issue(owner)
-  await writeFileAtomic(path, Buffer.from(`${key}\n`))
-  return { key, path }
+  if (keys.nameOf(stored) === owner) return stored
+  return await issueKey(home, owner)
+}
+
+export async function issueKey(home: string, user: string): Promise<string> {
+  const keys = chatKeys(home)
+  const key = keys.issue(user)
+  if (keys.nameOf(key) === owner)
+    await writeFileAtomic(join(home, chatFiles.ownerKey), Buffer.from(`${key}\n`))
+  return key
 }

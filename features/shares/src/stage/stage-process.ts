@@ -10,6 +10,7 @@ import { type Carried, surrounded } from '@myelin/command/surroundings'
 import { ShareError } from '../errors.ts'
 import { descriptionBytesMax, listedMax, nameBytesMax } from '../limits.ts'
 import { chatFiles } from '../names.ts'
+import { freeMemoryBytes } from './free-memory.ts'
 import { type Used, usedCheck } from './token-usage.ts'
 
 export interface StageProgram {
@@ -106,11 +107,15 @@ export function startStage(
     if (typeof error === 'string') reason = shown(error, environment)
     else if (usedCheck.accepts(used)) listener.used(used)
     else if (served === undefined) log(line)
-    else listener.serving(served)
+    else if (isAsAsked(served, launch)) listener.serving(served)
+    else {
+      reason = lacksPackage(python)
+      void end()
+    }
   }
   const own = {
     keysFile: join(folder, chatFiles.keys),
-    freeBytes: Math.max(0, process.availableMemory() - pythonBytes),
+    freeBytes: Math.max(0, freeMemoryBytes() - pythonBytes),
   }
   child.stdin.on('error', () => {}).write(`${JSON.stringify({ ...terms, ...own })}\n`)
   createInterface({ input: child.stdout }).on('line', report)
@@ -132,6 +137,11 @@ function servedOf(report: unknown, home: string): Served | undefined {
   if (!chatCheck.accepts(chat)) return layers || undefined
   const url = `http://127.0.0.1:${chat.port}/v1`
   return { ...layers, url, models: chat.models, keyFile: join(home, chatFiles.ownerKey) }
+}
+
+/** An older package ignores the terms that it does not know. */
+function isAsAsked({ url, dtype }: Served, { chat, bits }: StageProgram): boolean {
+  return (!chat || url !== undefined) && (!bits || dtype?.includes('+') !== false)
 }
 
 function lacksPackage(python: string): string {

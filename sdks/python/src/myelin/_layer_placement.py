@@ -40,8 +40,12 @@ def plan(offers: Mapping[str, Offer], fixed: Sequence[range], count: int) -> dic
         others = {other: layers for other, layers in placed.items() if other != id}
         return others | {id: _best_range(copies_of([*fixed, *others.values()], count), sizes[id])}
 
+    is_first = True
     while cost(best := min(map(moved, order), key=cost, default=placed)) < cost(placed):
-        placed = best
+        # A move for a spare copy must not rely on the layers that another move has yet to load.
+        if cost(best)[0] == cost(placed)[0] and not is_first:
+            break
+        placed, is_first = best, False
     chained = _chained(placed, fixed, count)
     return chained if cost(chained)[0] < cost(placed)[0] else placed
 

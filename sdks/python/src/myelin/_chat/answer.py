@@ -17,6 +17,9 @@ from .sampling import Sampling
 
 # Until the stages have learnt that a cache is dropped.
 _FREEING_SECONDS = 1.0
+_ATTEMPTS_MAX = 3
+# A pass needs memory by the square of its tokens, and the steps of other users wait for it.
+_PASS_TOKENS_MAX = 512
 
 
 class Answer:
@@ -61,7 +64,7 @@ class Answer:
                 output.add(tokens[-1])
             return tokens[-1] in ends or output.is_complete or not is_wanted()
 
-        while True:
+        for attempts_left in reversed(range(_ATTEMPTS_MAX)):
             try:
                 self._continue(
                     model, logits_processor=[sampling], stopping_criteria=[take], eos_token_id=ends
@@ -69,8 +72,9 @@ class Answer:
                 break
             except MyelinError as error:
                 # The caches of other conversations must not cost an answer.
-                if error.code != "STAGE_FULL" or not models.conversations.drop_idle(0):
+                if error.code != "STAGE_FULL" or not attempts_left:
                     raise
+                models.conversations.drop_idle(0)
                 time.sleep(_FREEING_SECONDS)
         output.end()
         if tokens[-1] not in ends and not output.is_complete:
@@ -79,7 +83,7 @@ class Answer:
 
     def _continue(self, model: Any, **options: Any) -> None:
         conversations, ids = self._models.conversations, torch.tensor([self._prompt + self._tokens])
-        cache = conversations.take(self._owner, ids[0].tolist())
+        cache = conversations.take(self._owner, ids[0].tolist(), model.base_model.myelin_runner.holds)
         if not self._tokens:
             self._cached = cache.get_seq_length()
         model.generate(
@@ -87,11 +91,12 @@ class Answer:
             attention_mask=torch.ones_like(ids),
             cache=cache,
             use_cache=True,
+            prefill_chunk_size=_PASS_TOKENS_MAX,
             max_new_tokens=self._tokens_max - len(self._tokens),
             pad_token_id=0,
             **options,
         )
-        conversations.keep(self._owner, self._prompt + self._tokens, cache)
+        conversations.keep(self._owner, self._prompt, self._tokens, cache)
 
 
 def _end_tokens(of_model: int | list[int] | None, of_tokenizer: int | None) -> list[int]:

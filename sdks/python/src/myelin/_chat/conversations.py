@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
@@ -21,6 +22,7 @@ Owner = tuple[str, str]
 class _Conversation:
     owner: Owner
     tokens: list[int]
+    prompt_tokens: int
     cache: Any
     ended: float
 
@@ -31,13 +33,17 @@ class Conversations:
         """The oldest comes first."""
         self._lock = threading.Lock()
 
-    def take(self, owner: Owner, prompt: list[int]) -> Any:
-        """A cache with a beginning of the prompt. Another conversation that only has the same system message
-        keeps its own."""
+    def take(self, owner: Owner, prompt: list[int], is_held: Callable[[Any], bool]) -> Any:
+        """A cache that has a beginning of the prompt. A conversation gives its own away only if most of its
+        last prompt is shared. Its answer does not count, since a template may leave out the reasoning.
+
+        :param is_held: whether the stages have a cache. To rebuild one takes longer than to read the prompt.
+        """
         with self._lock:
+            self._idle = [one for one in self._idle if one.owner != owner or is_held(one.cache)]
             own = [one for one in self._idle if one.owner == owner]
             shared = {one: _shared_length(one.tokens, prompt[:-1]) for one in own}
-            fitting = [one for one in own if 2 * shared[one] > len(one.tokens)]
+            fitting = [one for one in own if 2 * shared[one] > one.prompt_tokens]
             if not fitting:
                 return DynamicCache()
             best = max(fitting, key=shared.__getitem__)
@@ -46,18 +52,16 @@ class Conversations:
             best.cache.crop(-surplus)
         return best.cache
 
-    def keep(self, owner: Owner, tokens: list[int], cache: Any) -> None:
+    def keep(self, owner: Owner, prompt: list[int], answer: list[int], cache: Any) -> None:
+        tokens = (prompt + answer)[: cache.get_seq_length()]
         with self._lock:
-            self._idle.append(_Conversation(owner, tokens[: cache.get_seq_length()], cache, time.monotonic()))
+            self._idle.append(_Conversation(owner, tokens, len(prompt), cache, time.monotonic()))
             surplus = [one for one in self._idle if one.owner == owner][:-_OF_OWNER_MAX]
             self._idle = [one for one in self._idle if one not in surplus][-_ALL_MAX:]
 
-    def drop_idle(self, seconds: float = IDLE_SECONDS) -> bool:
-        """Whether there were any."""
+    def drop_idle(self, seconds: float = IDLE_SECONDS) -> None:
         with self._lock:
-            before, since = len(self._idle), time.monotonic() - seconds
-            self._idle = [one for one in self._idle if one.ended > since]
-            return len(self._idle) < before
+            self._idle = [one for one in self._idle if one.ended > time.monotonic() - seconds]
 
 
 def _shared_length(one: list[int], other: list[int]) -> int:

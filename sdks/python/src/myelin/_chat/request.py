@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, Field, ValidationError
+from pydantic import BaseModel, Field, ValidationError, model_validator
 
 
 class ApiError(Exception):
@@ -108,6 +108,11 @@ class ChatRequest(BaseModel, extra="forbid"):  # type: ignore[misc, call-arg]
     store: Any = None
     user: Any = None
 
+    @model_validator(mode="before")  # type: ignore[untyped-decorator]
+    @classmethod
+    def _without_nulls(cls, given: Any) -> Any:
+        return {key: one for key, one in given.items() if one is not None} if type(given) is dict else given
+
     @property
     def stops(self) -> list[str]:
         return [self.stop] if isinstance(self.stop, str) else self.stop or []
@@ -126,6 +131,8 @@ def read_request(body: bytes) -> ChatRequest:
         # The path also names the types of a union.
         param = ".".join(str(part) for part in first["loc"] if "[" not in str(part)) or None
         reason = "this server does not support it" if first["type"] == "extra_forbidden" else first["msg"]
+        if first["loc"][:1] == ("response_format",):
+            reason = "this server has only text; for structured output, let your client use a tool"
         raise ApiError(400, f"{param or 'the body'}: {reason}", param=param) from None
     choice, names = request.tool_choice, [tool.function.name for tool in request.tools or []]
     if choice not in (None, "auto", "none") and not (

@@ -135,7 +135,8 @@ class _Api:
             loop.call_soon_threadsafe(events.put_nowait, delta)
 
         def generate() -> str:
-            if not is_wanted():
+            self._user(key)
+            if left.is_set():
                 raise ApiError(400, "the request was cancelled")
             answer = Answer(self._models, asked, key)
             try:

@@ -77,6 +77,9 @@ class ChatTemplate:
                 )
             except TemplateError as error:
                 raise ApiError(400, f"the chat template refuses them: {error}", param="messages") from None
+            # Some templates begin the reasoning, in which a call does not count.
+            if opening and self.tokenizer.decode(ids[-16:]).rstrip().endswith("<think>"):
+                opening = f"</think>\n\n{opening}"
             return [*ids, *self.tokenizer.encode(opening, add_special_tokens=False)]
 
     def parser(self, request: ChatRequest, prompt: list[int]) -> Any:

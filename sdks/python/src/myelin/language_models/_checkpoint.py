@@ -4,10 +4,12 @@ that hold them."""
 from __future__ import annotations
 
 import contextlib
+import copy
 import hashlib
 import json
 import os
 import re
+import threading
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -34,6 +36,9 @@ _UNRELATED = re.compile(
     r"|id2label|label2id|problem_type|task_specific_params"
 )
 DTYPES = {"float32": torch.float32, "bfloat16": torch.bfloat16, "float16": torch.float16}
+
+# While Transformers builds a model, its type is PyTorch's default in all threads.
+_building = threading.Lock()
 
 
 @dataclass(frozen=True)
@@ -76,6 +81,11 @@ class Checkpoint:
         if name not in DTYPES:
             raise ValueError(f"dtype must be float32, bfloat16 or float16, not {name!r}")
         return name
+
+    def empty(self, kind: Any, dtype: str) -> Any:
+        """A model of a class such as ``AutoModel``. Its tensors have shapes but no memory."""
+        with _building, torch.device("meta"):
+            return kind.from_config(copy.deepcopy(self.config), dtype=DTYPES[dtype]).eval()
 
     def has(self, name: str) -> bool:
         return name in self._locations

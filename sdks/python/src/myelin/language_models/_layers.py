@@ -43,7 +43,7 @@ class _NoPositions(nn.Module):  # type: ignore[misc]
 
 def layer_bytes(checkpoint: Checkpoint, dtype: str, bits: int | None) -> int:
     """What the largest layer will take. It reads no weights."""
-    layers = getattr(_empty_base(checkpoint, dtype), checkpoint.family.layers)
+    layers = getattr(checkpoint.empty(AutoModel, dtype), checkpoint.family.layers)
     return max(estimated_bytes(layer, bits) for layer in layers)
 
 
@@ -54,11 +54,6 @@ def ends_bytes(checkpoint: Checkpoint, dtype: str) -> int:
     return int(matrices * config.vocab_size * config.hidden_size * DTYPES[dtype].itemsize)
 
 
-def _empty_base(checkpoint: Checkpoint, dtype: str) -> Any:
-    with torch.device("meta"):
-        return AutoModel.from_config(copy.deepcopy(checkpoint.config), dtype=DTYPES[dtype]).eval()
-
-
 class Layers:
     """One pass runs at a time, and leaves the weights as they are."""
 
@@ -67,7 +62,7 @@ class Layers:
     ) -> None:
         self.served, self.device, self.dtype = served, device, DTYPES[dtype]
         self._family = family = checkpoint.family
-        self._base = base = _empty_base(checkpoint, dtype)
+        self._base = base = checkpoint.empty(AutoModel, dtype)
         config = base.config
         self._types = getattr(config, "layer_types", None)
         self._layers = {at: getattr(base, family.layers)[at] for at in served}

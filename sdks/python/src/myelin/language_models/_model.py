@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-import copy
 from typing import Any
 
 import torch
 from torch import nn
 from transformers import AutoModelForCausalLM
 
-from ._checkpoint import DTYPES, Checkpoint
+from ._checkpoint import Checkpoint
 
 
 def empty_model(checkpoint: Checkpoint, dtype: str) -> Any:
-    """Its tensors have shapes but no memory."""
-    with torch.device("meta"):
-        return AutoModelForCausalLM.from_config(copy.deepcopy(checkpoint.config), dtype=DTYPES[dtype]).eval()
+    return checkpoint.empty(AutoModelForCausalLM, dtype)
 
 
 def load_ends(model: Any, checkpoint: Checkpoint) -> None:

@@ -39,11 +39,15 @@ class Placer:
         group = hashlib.sha256(json.dumps(self._model).encode()).hexdigest()[:8]
         self._type = wire.type_of(f"layers-{checkpoint.config_digest}-offer-{group}")
         self._offer = Offer(capacity)
+        self._files: list[str | None] = []
+        """The hashes of the model's files on Hugging Face."""
         self._known: set[str] = set()
         self._missing: list[int] = []
 
     async def start(self) -> None:
         """Returns when the first layers are served."""
+        if (checkpoint := self._terms.checkpoint).origin is not None:
+            self._files = await asyncio.to_thread(checkpoint.file_hashes, range(self._count))
         await self._stage._handle(self._type, self._answer)
         await self._move(await self._planned(among_all=True))
         self._stage._placing = asyncio.create_task(self._keep_placed())
@@ -51,9 +55,11 @@ class Placer:
     def _answer(self, message: Message) -> bytes:
         if len(self._known) < _AGENTS_MAX:
             self._known.add(message.sender)
-        offer, layers = self._offer, self._offer.layers
-        report = {"capacity": offer.capacity, "first": layers and layers[0], "isServing": offer.is_serving}
-        return json.dumps(report).encode()
+        # Its layers are no copy for a stage with callers that may not use them.
+        owners, callers = self._terms.owners, json.loads(message.payload).get("callers")
+        offer = self._offer if owners is None or (callers is not None and owners >= {*callers}) else Offer(0)
+        report = {"capacity": offer.capacity, "first": offer.layers and offer.layers[0]}
+        return json.dumps(report | {"isServing": offer.is_serving, "files": self._files}).encode()
 
     async def _keep_placed(self) -> None:
         searched, proposed = time.monotonic(), self._offer.layers
@@ -96,8 +102,8 @@ class Placer:
         missing = [at for at, number in enumerate(copies) if number == 0]
         if missing and missing != self._missing:
             log.warning(
-                "no machine has room for %s of %s; offer another one, which has to be a member of the mesh, "
-                "or have the roles model-server and model-user",
+                "no machine has room for %s of %s; offer another one, and if one is left out, see "
+                "docs/reference/served-models.md#placement",
                 *(text_of(missing), self._terms.checkpoint.name),
             )
         self._missing = missing
@@ -133,7 +139,9 @@ class Placer:
         return offers, fixed
 
     async def _offer_of(self, agent: str, types: list[str]) -> Offer | None:
-        match await self._report(agent, self._type) if self._type in types else None:
+        owners = self._terms.owners
+        question = json.dumps({"callers": None if owners is None else [*owners - {self._agent.id}]}).encode()
+        match await self._report(agent, self._type, question) if self._type in types else None:
             case {"capacity": int(size), "first": None} if 0 <= size <= self._count:
                 return Offer(size)
             case {"capacity": int(size), "first": int(first), "isServing": bool(is_serving)} if (
@@ -143,17 +151,20 @@ class Placer:
         return None
 
     async def _is_copy(self, agent: str, type: str, layers: range) -> bool:
-        match await self._report(agent, type):
+        match await self._report(agent, type, wire.DESCRIBE):
             case {"model": str(name), "dtype": str(precision)}:
                 return (_short_name(name), precision) == self._model and layers.stop <= self._count
         return False
 
-    async def _report(self, agent: str, type: str) -> Any:
+    async def _report(self, agent: str, type: str, question: bytes) -> Any:
+        """None if there is no answer, or if its weights are known to be others, which callers do not mix."""
         try:
-            answer = await self._agent.request(agent, type, wire.DESCRIBE, timeout=_ANSWER_SECONDS)
-            return json.loads(answer.payload)
-        except MyelinError, ValueError:
+            answer = await self._agent.request(agent, type, question, timeout=_ANSWER_SECONDS)
+            report = dict(json.loads(answer.payload))
+            unknown = {*report.get("files", ())} - {None, *self._files}
+        except MyelinError, TypeError, ValueError:
             return None
+        return None if unknown and self._files and all(self._files) else report
 
 
 def _short_name(model: str) -> str:

@@ -73,6 +73,10 @@ class Runner:
     def __reduce__(self) -> Any:
         raise TypeError("a split model cannot be pickled; save its state_dict(), or use save_pretrained")
 
+    def holds(self, cache: Any) -> bool:
+        """Whether the stages still have the keys and values of a cache."""
+        return cache in self._histories and self._histories[cache].session.is_open
+
     def check(self, base: Any) -> None:
         layers, count = getattr(base, self.layers_name), len(self._original.shapes)
         order = [getattr(layer.forward, "args", None) for layer in layers[: base.config.num_hidden_layers]]

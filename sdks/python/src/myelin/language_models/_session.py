@@ -51,6 +51,10 @@ class Session:
         self._closing: Callable[[], object] = lambda: None
         self._sent: object = None
 
+    @property
+    def is_open(self) -> bool:
+        return self._chain is not None and not self._chain.is_closed
+
     def close(self) -> None:
         self._chain = None
         self._closing()

@@ -64,7 +64,7 @@ class Sessions:
 
     @property
     def bytes(self) -> int:
-        return sum(sum(session.bytes.values()) for session in self._open.values())
+        return self._bytes_beside(None)
 
     def get(self, id: str) -> Session:
         if id not in self._open:
@@ -85,7 +85,7 @@ class Sessions:
             text = f"this call needs {needed:,} bytes, and its limit is {self.bytes_max:,}"
             raise Fault(f"{text}; use a smaller batch or a shorter text, or raise its memory", "full")
         session.used = time.monotonic()
-        while (taken := self.bytes - sum(session.bytes.values())) + needed > self.bytes_max:
+        while (taken := self._bytes_beside(session)) + needed > self.bytes_max:
             if not self._evict_one():
                 text = f"this call needs {needed:,} bytes, and others use {taken:,} of {self.bytes_max:,}"
                 raise Fault(f"{text}; try again later, or add a stage", "full")
@@ -104,6 +104,16 @@ class Sessions:
         for session in list(self._open.values()):
             self.end(session)
         self.kept.shrink_to(-1)
+
+    def _bytes_beside(self, own: Session | None) -> int:
+        """Overrides that sessions share count once."""
+        counted, total = {id(own and own.state.overrides)}, 0
+        for session in self._open.values():
+            if session is not own:
+                is_counted = id(session.state.overrides) in counted
+                total += sum(session.bytes.values()) - is_counted * session.bytes.get("overrides", 0)
+                counted.add(id(session.state.overrides))
+        return total
 
     def _evict_one(self) -> bool:
         since = time.monotonic() - _IDLE_SECONDS
