@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import copy
 import importlib
 import threading
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
 import torch
-from transformers import AutoTokenizer, GenerationConfig
+from transformers import AutoTokenizer, GenerationConfig, utils
 
-from ..language_models import load_model
 from ..language_models._changes import Changes, Original
 from ..language_models._checkpoint import Checkpoint
 from ..language_models._layers import ends_bytes
-from ..language_models._model import empty_model
+from ..language_models._model import empty_model, split_model
+from ..language_models._model_files import ModelFiles
 from ..language_models._parameters import UnloadedParameter
 from ..sync import Agent
 from .conversations import Conversations
@@ -31,48 +33,52 @@ class Models:
     later. Each adapter has a model of its own, because PEFT switches adapters for all threads."""
 
     def __init__(
-        self, agent: Agent, source: str, adapters: Mapping[str, str], revision: str | None, **options: Any
+        self,
+        agent: Agent,
+        source: str,
+        adapters: Mapping[str, str],
+        revision: str | None,
+        dtype: str | None = None,
+        bits: int | None = None,
     ) -> None:
-        """:param options: those of ``load_model``."""
         self._checkpoint = checkpoint = Checkpoint(source, revision)
         base, own = checkpoint.files, checkpoint.adapter or checkpoint.files
         self.template = ChatTemplate(
             AutoTokenizer.from_pretrained(base.source, revision=base.revision), own.name
         )
+        # No request should depend on Hugging Face.
+        base.find(utils.GENERATION_CONFIG_NAME)
         self.context_tokens: int = checkpoint.config.max_position_embeddings
         self.vocabulary: int = checkpoint.config.vocab_size
-        self.bytes = ends_bytes(checkpoint, checkpoint.dtype_name(options.get("dtype")))
+        self.bytes = ends_bytes(checkpoint, checkpoint.dtype_name(dtype))
         self.conversations = Conversations()
         if own.name in adapters:
             raise ValueError(f"the adapter {own.name} has the name of its model; choose another one")
         for name, folder in adapters.items():
             _check_adapter(checkpoint, name, folder)
         self.names = [own.name, *adapters]
-        self._agent, self._adapters, self._options = agent, adapters, options
+        self._agent, self._adapters, self._precision = agent, adapters, (dtype, bits)
         self._loaded: dict[str, tuple[Any, GenerationConfig]] = {}
         self._lock = threading.Lock()
 
     def get(self, name: str) -> tuple[Any, GenerationConfig]:
         """The model, and its defaults for sampling. Raises ``StageLost`` while layers are missing."""
         if name not in self._loaded:
-            files = self._checkpoint.files
-            files = files if name in self._adapters else self._checkpoint.adapter or files
-            options = {"revision": files.revision, "wait": _WAIT_SECONDS, **self._options}
             # Only one caller reads the weights. None waits longer than that for missing layers.
             if not self._lock.acquire(timeout=_WAIT_SECONDS):
                 raise TimeoutError("the model is still loading, or some of its layers are missing")
             try:
                 if name not in self._loaded:
-                    self._loaded[name] = self._prepared(
-                        load_model(self._agent, files.source, **options), name
-                    )
+                    self._loaded[name] = self._load(name)
             finally:
                 self._lock.release()
         return self._loaded[name]
 
-    def _prepared(self, model: Any, name: str) -> tuple[Any, GenerationConfig]:
+    def _load(self, name: str) -> tuple[Any, GenerationConfig]:
+        checkpoint = copy.copy(self._checkpoint)
         if name in self._adapters:
-            model.load_adapter(self._adapters[name])
+            checkpoint.adapter = ModelFiles(Path(self._adapters[name]))
+        model = split_model(self._agent, checkpoint, *self._precision, None, _WAIT_SECONDS)
         for other, _ in list(self._loaded.values())[:1]:
             _share_weights(model, other)
         config = model.generation_config

@@ -26,7 +26,6 @@ from .._twin import Twin
 from ..agent import Agent
 from . import _wire as wire
 from ._checkpoint import Checkpoint
-from ._directory import Directory
 from ._layers import layer_bytes
 from ._memory import share_memory
 from ._offer import Placer
@@ -151,7 +150,7 @@ def load_model(
     revision: str | None = None,
     agents: Collection[str] | None = None,
     wait: float = 10,
-    timeout: float = 20,
+    timeout: float = wire.SILENCE_SECONDS,
 ) -> Any:
     """Finds the stages of a model, and returns it as ``AutoModelForCausalLM.from_pretrained`` would. It
     blocks, as the model does, so with ``myelin.Agent`` call both in a thread.
@@ -166,27 +165,13 @@ def load_model(
     :param timeout: after how many seconds of silence a stage counts as lost. A step may take longer.
     """
     # A stage needs none of this.
-    from ._model import empty_model, load_ends
-    from ._runner import Runner
+    from ._model import split_model
 
     _require_list("agents", agents)
     if not wait >= 0 or not timeout > wire.HEARTBEAT_SECONDS:
         raise ValueError(f"wait must be at least 0 seconds, and timeout over {wire.HEARTBEAT_SECONDS:g}")
-    checkpoint = Checkpoint(model, revision)
-    built = empty_model(checkpoint, kind := checkpoint.dtype_name(dtype))
-    names = [name for name, _ in getattr(built.base_model, checkpoint.family.layers)[0].named_parameters()]
-    directory = Directory(agent, checkpoint, names, None if agents is None else frozenset(agents), wait)
-    directory.dtype, directory.bits = None if dtype in (None, "auto") else kind, bits
-    directory.search(wait)
-    if directory.dtype != kind:
-        built = empty_model(checkpoint, checkpoint.dtype_name(directory.dtype))
-    load_ends(built, checkpoint)
-    Runner(built, checkpoint, directory, timeout)
-    if checkpoint.adapter is not None:
-        built.load_adapter(
-            checkpoint.adapter.source, adapter_kwargs={"revision": checkpoint.adapter.revision}
-        )
-    return built
+    only = None if agents is None else frozenset(agents)
+    return split_model(agent, Checkpoint(model, revision), dtype, bits, only, wait, timeout)
 
 
 def route_of(model: Any) -> list[Hop]:

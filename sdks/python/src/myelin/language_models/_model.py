@@ -8,7 +8,38 @@ import torch
 from torch import nn
 from transformers import AutoModelForCausalLM
 
+from .. import sync
+from ..agent import Agent
 from ._checkpoint import Checkpoint
+from ._directory import Directory
+from ._runner import Runner
+from ._wire import SILENCE_SECONDS
+
+
+def split_model(
+    agent: Agent | sync.Agent,
+    checkpoint: Checkpoint,
+    dtype: str | torch.dtype | None,
+    bits: int | None,
+    agents: frozenset[str] | None,
+    wait: float,
+    timeout: float = SILENCE_SECONDS,
+) -> Any:
+    """The parameters are those of ``load_model``."""
+    built = empty_model(checkpoint, kind := checkpoint.dtype_name(dtype))
+    names = [name for name, _ in getattr(built.base_model, checkpoint.family.layers)[0].named_parameters()]
+    directory = Directory(agent, checkpoint, names, agents, wait)
+    directory.dtype, directory.bits = None if dtype in (None, "auto") else kind, bits
+    directory.search(wait)
+    if directory.dtype != kind:
+        built = empty_model(checkpoint, checkpoint.dtype_name(directory.dtype))
+    load_ends(built, checkpoint)
+    Runner(built, checkpoint, directory, timeout)
+    if checkpoint.adapter is not None:
+        built.load_adapter(
+            checkpoint.adapter.source, adapter_kwargs={"revision": checkpoint.adapter.revision}
+        )
+    return built
 
 
 def empty_model(checkpoint: Checkpoint, dtype: str) -> Any:

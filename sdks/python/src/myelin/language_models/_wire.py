@@ -21,6 +21,8 @@ VERSION = 1
 HIDDEN, RANDOM = "x", "rng"
 """What one stage hands to the next: the hidden states or their gradient, and the random state."""
 HEARTBEAT_SECONDS = 2.0
+SILENCE_SECONDS = 20
+"""By default, a stage counts as lost after this time without a heartbeat."""
 AGENT_ID = re.compile(r"[0-9A-Za-z]{40,100}")
 NAME = re.compile(r"layers-([0-9a-f]{8})-(\d{1,4})-(\d{1,4})")
 
