@@ -137,6 +137,17 @@ type EnrolParams struct {
 	TimeoutMs int64  `json:"timeoutMs,omitempty"`
 }
 
+// Delegate lets the agent of a training show this agent's certificate, for up to a day. Only the
+// program that has started the agent may call it.
+func (s Core) Delegate(ctx context.Context, params DelegateParams) (map[string]any, error) {
+	return call[map[string]any](ctx, s.agent, "delegate", params)
+}
+
+// DelegateParams are the parameters of [Core.Delegate].
+type DelegateParams struct {
+	Agent string `json:"agent"`
+}
+
 // TrustList lists the trusted agents. otherPins has the pinned keys of all others. Only the program
 // that has started the agent may call it.
 func (s Core) TrustList(ctx context.Context) (map[string]any, error) {

@@ -14,6 +14,7 @@ export { AgentCertificates, heldCertificateName } from './certificates/agent-cer
 export { isNearItsEnd, ownCertificates, watchExpiry } from './certificates/certificate-expiry.ts'
 export { type CertificateMaterial, certificatesIn } from './certificates/certificate-material.ts'
 export { notedOf } from './certificates/certificate-notes.ts'
+export type { Delegator } from './certificates/delegation-grant.ts'
 export { stapleVerifier } from './certificates/must-staple.ts'
 export { renewedFiles } from './certificates/pem-files.ts'
 export { decodeStoredList, storedListsFolder } from './certificates/stored-lists.ts'

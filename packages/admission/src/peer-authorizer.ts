@@ -27,6 +27,7 @@ import {
   certificateOf,
   type FactParts,
   factsOf,
+  hidesCertificate,
   isAddressedOnly,
   isRevoked,
   isUnshown,
@@ -305,12 +306,10 @@ export class PeerAuthorizer {
 
   /** Decisions that were based on an earlier certificate are made again. */
   #remember(agent: AgentId, credentials: Credentials): void {
-    const { certificates, known, excusesLapse } = this.#parts
+    const { known, excusesLapse } = this.#parts
     if (excusesLapse) return
     // One that does not count is kept for relays and a later enrolment, but hides none that counts.
-    const before = known?.get(agent)
-    if (before && certificates?.peers.counts(before) && !certificates.peers.counts(credentials))
-      return
+    if (hidesCertificate(this.#parts, agent, credentials)) return
     known?.remember(agent, credentials)
     this.forget(agent)
   }

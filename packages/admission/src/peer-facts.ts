@@ -17,6 +17,7 @@ import {
 } from '@myelin/identity'
 import { attestationOid, decodeCertificate } from '@myelin/identity/x509'
 import type { Credentials } from '@myelin/session'
+import { type Delegation, delegationIn, isDelegatedTo } from './certificates/delegation.ts'
 import type { PeerCertificates } from './certificates/peer-certificates.ts'
 import type { MeshTrust } from './mesh-trust.ts'
 import { trustOfVisit, type Visit, type Visitors } from './visitors.ts'
@@ -95,7 +96,7 @@ export function factsOf(parts: FactParts, shown: Shown, withLoans = true): PeerF
     trusted,
     certificate,
     withheldRoles: withheldRoles(parts, certificate),
-    certifiedRoles: certificates?.roles,
+    certifiedRoles: isDelegated(certificate) ? undefined : certificates?.roles,
     hasLoan: withLoans && guard.hasAccess(agent),
   }
 }
@@ -161,7 +162,8 @@ function allRoles(
   if (isFixed || source === 'mesh') return named
   const byPass = meshTrust?.addedRoles(agent) ?? []
   // A pass comes before a certificate, as it does for an agent that is not named.
-  const isCertified = byPass.length === 0 && certificate().state === 'valid'
+  const finding = byPass.length === 0 ? certificate() : undefined
+  const isCertified = finding?.state === 'valid' && !isDelegated(finding)
   const added = isCertified ? (certificates?.roles ?? []) : byPass
   if (added.length === 0) return named
   const all = [...new Set([...named, ...added])]
@@ -197,16 +199,23 @@ function isIntroducerGood(parts: FactParts, { introducedBy: agent }: TrustEntry)
 
 /** What a peer's certificate says today: the one that it shows, or otherwise the last one that was seen. */
 export function certificateOf(
-  { certificates: rule, known }: FactParts,
+  parts: FactParts,
   { agent, credentials, isPresent }: Shown,
 ): CertificateFinding {
+  const { certificates: rule, known } = parts
   if (rule === undefined) return { state: 'unneeded' }
   const { peers, isRequired } = rule
-  const shown = credentials && judged(peers, agent, credentials)
+  const findingOf = (one: Pick<Credentials, 'chain' | 'ocsp'>) => {
+    const delegation = delegationIn(one)
+    if (delegation === undefined) return judged(peers, agent, one)
+    return delegatedFinding(peers, parts, agent, delegation)
+  }
+  const shown =
+    credentials && !hidesCertificate(parts, agent, credentials) ? findingOf(credentials) : undefined
   if (shown !== undefined) return shown
   if (isRequired && isPresent) return { state: 'missing' }
   const before = known?.get(agent)
-  const finding = before && judged(peers, agent, before)
+  const finding = before && findingOf(before)
   if (isRequired && finding?.state === 'refused' && isLapse(finding.fault)) return finding
   // An agent gains nothing by leaving out a certificate that has expired or was revoked.
   if (finding?.state === 'valid' || isOver(finding)) return finding
@@ -225,6 +234,47 @@ function judged(
   const { capabilities, expiresMs, leaf } = decision.certificate
   const isAttested = leaf.extensions.has(attestationOid)
   return { state: 'valid', capabilities, expiresMs, ...(isAttested && { isAttested }) }
+}
+
+/** The delegator's certificate and its block hold for the delegate. Its attestation does not, because it covers another key. */
+function delegatedFinding(
+  peers: PeerCertificates,
+  { guard, clock }: Pick<FactParts, 'guard' | 'clock'>,
+  agent: AgentId,
+  delegation: Delegation,
+): CertificateFinding | undefined {
+  const { delegator, credentials } = delegation
+  const finding = judged(peers, delegator, credentials)
+  if (finding === undefined) return undefined
+  if (!isDelegatedTo(agent, delegation)) return { state: 'refused', fault: 'delegation_signature' }
+  if (finding.state !== 'valid') return finding
+  if (blockOf(guard, delegator) !== undefined)
+    return { state: 'refused', fault: 'delegator_blocked' }
+  const expiresMs = Math.min(finding.expiresMs, delegation.expiresMs)
+  if (clock.wallMs() >= expiresMs) return { state: 'refused', fault: 'certificate_expired' }
+  return { state: 'valid', capabilities: finding.capabilities, expiresMs, isDelegated: true }
+}
+
+/** A delegation meets the requirement of a certificate, but admits no agent and gives no role. */
+function isDelegated(finding: CertificateFinding): boolean {
+  return finding.state === 'valid' && finding.isDelegated === true
+}
+
+/**
+ * Whether what an agent shows says less than what is known of it: it does not count, or it is a
+ * delegation in place of the agent's own certificate, which may be revoked.
+ */
+export function hidesCertificate(
+  { certificates, known }: FactParts,
+  agent: AgentId,
+  shown: Pick<Credentials, 'chain'>,
+): boolean {
+  const before = known?.get(agent)
+  if (before === undefined || certificates === undefined) return false
+  const counts = (one: typeof shown) =>
+    certificates.peers.counts(delegationIn(one)?.credentials ?? one)
+  const replacesOwn = delegationIn(shown) !== undefined && delegationIn(before) === undefined
+  return counts(before) && (replacesOwn || !counts(shown))
 }
 
 /** What the known certificate of an agent says, if it counts and begins after this time (Unix time in ms). */

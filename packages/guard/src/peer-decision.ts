@@ -50,6 +50,8 @@ export type CertificateFinding =
       readonly expiresMs: number
       /** Set if its authority has verified evidence of trusted hardware. */
       readonly isAttested?: true
+      /** Set if it is the certificate of another agent, which has delegated to this one. */
+      readonly isDelegated?: true
     }
 
 /**

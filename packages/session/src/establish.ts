@@ -135,6 +135,7 @@ function contextOf(
     record: environment.record(),
     companion: environment.companion,
     certificates: environment.credentials?.()?.encoded,
+    delegation: environment.delegated?.()?.encoded,
     abilities: { ...abilities, extensions },
     requireHybrid,
     timestampWindowMs,

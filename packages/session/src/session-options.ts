@@ -85,6 +85,8 @@ export interface SessionEnvironment {
    * Returns this agent's current certificates, which every peer gets; undefined if there are none.
    */
   credentials?(): Credentials | undefined
+  /** Returns what an agent without certificates shows in their place. */
+  delegated?(): Credentials | undefined
   /**
    * Decides whether to admit a peer. Called once for each session, after the handshake has proved
    * the peer's identity.

@@ -8,6 +8,7 @@ import {
   type Abilities,
   type Admission,
   type Candidate,
+  credentialsOf,
   type Session,
   SessionError,
 } from '@myelin/session'
@@ -203,6 +204,24 @@ test('the highest common version is spoken, and a peer that is one version behin
   assert.equal((await agreed(old, {})).version, 1)
   assert.equal((await agreed(recent, {})).version, 2)
   assert.equal((await agreed({}, { versionMin: 2, versionMax: 9 })).version, 2)
+})
+
+test('a delegation is shown only from version 2 on', async () => {
+  const delegation = credentialsOf([bytes('a delegation')])
+  for (const versionMax of [1, 2]) {
+    const { clock } = await scene()
+    const one = () =>
+      party({
+        clock,
+        abilities: { ...both, versionMin: 1, versionMax },
+        delegated: () => delegation,
+      })
+    const { dialed, accepted } = await attempt(one(), one())
+    for (const session of [dialed, accepted]) {
+      assert.ok(!(session instanceof SessionError))
+      assert.deepEqual(session.credentials?.chain, versionMax === 2 ? delegation.chain : undefined)
+    }
+  }
 })
 
 test('peers without a common version part with a reason', async () => {

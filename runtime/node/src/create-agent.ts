@@ -62,9 +62,15 @@ export async function createAgent(options: CreateAgentOptions = {}): Promise<Nod
   return await compose(await startOf(options), { isStart: true })
 }
 
-/** The agent of a command that runs one task, such as a training, perhaps beside the agent of its home. */
-export async function createAgentForTask(options: CreateAgentOptions): Promise<NodeAgent> {
-  return await compose(await startOf(options), { isStart: true, isCommand: true })
+/**
+ * The agent of a command that runs one task, such as a training, perhaps beside the agent of its home.
+ * It shows the certificate of its `delegator`.
+ */
+export async function createAgentForTask(
+  options: CreateAgentOptions,
+  delegator?: Creation['delegator'],
+): Promise<NodeAgent> {
+  return await compose(await startOf(options), { isStart: true, isCommand: true, delegator })
 }
 
 /** The agent of a command that opens a home for one call. The home does not remember its options. */
@@ -80,7 +86,11 @@ export async function createAgentForOneCall(options: CreateAgentOptions): Promis
 
 async function compose(
   start: Start<CreateAgentOptions>,
-  { isStart = false, isCommand = !isStart }: { isStart?: boolean; isCommand?: boolean } = {},
+  {
+    isStart = false,
+    isCommand = !isStart,
+    delegator,
+  }: { isStart?: boolean; isCommand?: boolean } & Pick<Creation, 'delegator'> = {},
 ): Promise<NodeAgent> {
   const loaded = configurationOf(start.options)
   checkCamouflage(loaded.configuration)
@@ -88,7 +98,7 @@ async function compose(
     isStart,
     isCommand,
   })
-  const settings = { ...loaded, unmet, waitsForAudit: isStart, isCommand }
+  const settings = { ...loaded, unmet, waitsForAudit: isStart, isCommand, delegator }
   const { passphrase, random = systemRandom } = options
   // If anything fails from here on, nothing stays open.
   await using opened = new AsyncDisposableStack()

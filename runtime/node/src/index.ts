@@ -17,7 +17,7 @@
  * ```
  */
 
-export { readPolicyFile } from '@myelin/admission'
+export { type Delegator, heldCertificateName, readPolicyFile } from '@myelin/admission'
 export type {
   AgentFeatures,
   AgentNetwork,

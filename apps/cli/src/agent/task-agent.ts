@@ -27,6 +27,7 @@ import {
 } from '../configuration/configuration.ts'
 import { withoutServices } from './agent-control.ts'
 import { passphraseOf } from './agent-home.ts'
+import { findDelegator } from './task-delegator.ts'
 
 type Environment = ConfigurationRequest['environment']
 
@@ -36,11 +37,24 @@ const harmless: readonly string[] = [
   ...['mesh.roles', 'metrics.allow'],
 ]
 
-/** `options` override single settings, not their groups. An agent that `isLocal` meets no peer of others. */
+/** Requirements that a delegation meets. */
+const anchors: readonly string[] = ['certificates.anchors', 'certificates.anchorsFile']
+
+interface TaskUse {
+  /** The agent meets no peer of others. */
+  readonly isLocal?: boolean
+  /** The home of the user's agent, if that is not the one that other commands use. */
+  readonly agentHome?: string | undefined
+}
+
+/**
+ * `options` override single settings, not their groups. If the user's agent has a certificate, the new one
+ * shows it, and requires the same of its peers.
+ */
 export async function createTaskAgent(
   options: CreateAgentOptions,
   environment: Environment,
-  { isLocal = false }: { readonly isLocal?: boolean } = {},
+  { isLocal = false, agentHome }: TaskUse = {},
 ): Promise<NodeAgent> {
   const { home } = options
   const isOther = (other: string | undefined): boolean =>
@@ -66,8 +80,18 @@ export async function createTaskAgent(
     home,
     isStart: true,
   })
-  const isForParent = environment._MYELIN_OWN_CHILD !== undefined
-  if (!isLocal && !isForParent) {
+  const meetsOthers = !isLocal && environment._MYELIN_OWN_CHILD === undefined
+  const found = await findDelegator({ home, configuration: value, agentHome, environment })
+  // The user's own workers need a certificate only for a coordinator that requires one.
+  const delegator = meetsOthers
+    ? found
+    : found?.isRequired
+      ? { ...found, isRequired: false }
+      : undefined
+  const inherited = Object.entries(meetsOthers ? (found?.requirements ?? {}) : {}).filter(
+    ([name]) => !isSetIn(value, `certificates.${name}`),
+  )
+  if (meetsOthers) {
     const other =
       environment.MYELIN_HOME || files.map(homeOfFile).findLast(Boolean) || homeByDefault
     const remembered = isOther(other) ? (await HomeRequirements.read(other)).remembered : []
@@ -75,13 +99,16 @@ export async function createTaskAgent(
     const required = [...remembered, ...stated].filter(([path, one]) =>
       isRequirement(path, one.value),
     )
+    const met = found ? [...anchors, ...inherited.map(([name]) => `certificates.${name}`)] : []
     refuseUnmet(
-      required.map(([path]) => path),
+      required.map(([path]) => path).filter((path) => !met.includes(path)),
       value,
       other,
     )
   }
   const settings: Record<string, unknown> = { ...withoutServices(value) }
+  if (inherited.length > 0)
+    settings.certificates = { ...Object(settings.certificates), ...Object.fromEntries(inherited) }
   for (const [name, given] of Object.entries(options)) {
     const isGroup = typeof settings[name] === 'object' && !Array.isArray(given)
     const set = (): object =>
@@ -90,17 +117,19 @@ export async function createTaskAgent(
   }
   // A home that the task creates gets no passphrase, because it would then be needed to go on.
   const isSealed = home !== undefined && (await hasPassphrase(home))
-  return await createAgentForTask({
-    ...settings,
-    passphrase: isSealed ? passphraseOf(environment) : undefined,
-  })
+  const passphrase = isSealed ? passphraseOf(environment) : undefined
+  return await createAgentForTask({ ...settings, passphrase }, delegator)
+}
+
+function isSetIn(own: Configuration, path: string): boolean {
+  return statedIn('', own).has(path) || isRequirement(path, settingAt(own, path))
 }
 
 /** Throws `CLI_CONFIGURATION` if the task's agent would lack what the agent in `home` requires. */
 function refuseUnmet(required: readonly string[], own: Configuration, home: string): void {
-  const isSet = (path: string) =>
-    statedIn('', own).has(path) || isRequirement(path, settingAt(own, path))
-  const unmet = [...new Set(required)].filter((path) => !harmless.includes(path) && !isSet(path))
+  const unmet = [...new Set(required)].filter(
+    (path) => !harmless.includes(path) && !isSetIn(own, path),
+  )
   if (unmet.length === 0) return
   const problem = `the agent here requires ${unmet.join(', ')}, but this command would run another agent without that`
   const hint = `pass --home ${shellWord(home)} to act as that agent, or run the command in another folder`

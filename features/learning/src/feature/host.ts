@@ -10,10 +10,13 @@ import type { StatusUpdate } from '@myelin/wire'
 import type { TrainingCluster } from '../standby/training-cluster.ts'
 
 export interface TrainingHost extends CommandHost {
-  /** Refuses to bypass the requirements of the folder's agent, unless the new one `isLocal`: it meets no peer of others. */
+  /**
+   * The new agent shows the certificate of the user's agent, which `agentHome` can name. It does not bypass the
+   * requirements of the folder's agent, unless it `isLocal`: it meets no peer of others.
+   */
   createAgent(
     options: TrainingAgentOptions,
-    use?: { readonly isLocal: boolean },
+    use?: { readonly isLocal?: boolean; readonly agentHome?: string | undefined },
   ): Promise<TrainingAgent>
   /** Serves the door of an agent from `createAgent` at a socket, to one program with the rights of its owner. */
   listenForOwner(agent: TrainingAgent, path: string, logger: Logger): Promise<AsyncDisposable>

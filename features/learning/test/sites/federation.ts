@@ -19,12 +19,14 @@ export async function federation(
   means: Readonly<Record<string, number>>,
   terms: readonly string[] = [],
   variables: Readonly<Record<string, string>> = {},
+  prepare: (machine: Machine) => Promise<void> = async () => {},
 ) {
   await using opened = new AsyncDisposableStack()
   const root = mkdtempSync(join(tmpdir(), 'myelin-sites-'))
   opened.defer(() => rmSync(root, { recursive: true, force: true }))
   const lab = opened.use(new Machine(root, 'lab'))
   await lab.ok('init', '--name', 'lab', '--listen', `/ip4/127.0.0.1/tcp/${await freePort()}`)
+  await prepare(lab)
   await lab.up()
   writeFileSync(join(lab.folder, 'first.safetensors'), firstModel)
   const write = (at: Machine, rate: number) =>
@@ -37,6 +39,7 @@ export async function federation(
     write(site, 0.5)
     site.environment = variables
     await site.ok('init', '--name', name, '--listen', '/ip4/127.0.0.1/tcp/0')
+    await prepare(site)
     site.environment = { ...variables, ...pythonVariables }
     const { token } = await lab.call('invite', { roles: ['worker'] })
     await site.ok('site', 'join', token, '--data', 'data', ...terms)

@@ -8,6 +8,7 @@ import { type Clock, describeError, type Logger, Mutex, type Random } from '@mye
 import type { CoreConfiguration } from '@myelin/config'
 import type { SecurityLog } from '@myelin/guard'
 import type { Home } from '@myelin/home'
+import type { AgentId } from '@myelin/identity'
 import {
   CertificateVerifier,
   chainForTls,
@@ -25,6 +26,7 @@ import {
   materialOf,
   materialPaths,
 } from './certificate-material.ts'
+import type { DelegationGrant, Delegator } from './delegation-grant.ts'
 import { PeerCertificates } from './peer-certificates.ts'
 import { PemFiles, type PemFilesParts, type PemTexts } from './pem-files.ts'
 import { Staple } from './staple.ts'
@@ -49,6 +51,8 @@ export interface CertificateParts {
   readonly logger: Logger
   readonly log: SecurityLog
   readonly http?: HttpRules | undefined
+  /** For an agent without a certificate, which shows that of another. */
+  readonly delegator?: Delegator | undefined
 }
 
 export class AgentCertificates implements AsyncDisposable {
@@ -70,6 +74,8 @@ export class AgentCertificates implements AsyncDisposable {
   readonly #noteMutex = new Mutex()
   #shown: OwnCertificate | undefined
   #credentials: Credentials | undefined
+  #grant: DelegationGrant | undefined
+  #delegated: Credentials | undefined
   #identity: TlsIdentity | undefined
   #hybridIssuers: readonly Uint8Array[] = []
 
@@ -99,8 +105,11 @@ export class AgentCertificates implements AsyncDisposable {
     certificates.#hasOwnChain = chain !== undefined
     const isEnrolled = (await home.store.get(heldCertificateName)) !== undefined
     const admits = settings.admission !== 'ignore'
-    if (isEnrolled || admits || anchors !== undefined) await certificates.#openKeeper()
+    const { delegator } = parts
+    if (isEnrolled || admits || (anchors ?? delegator) !== undefined)
+      await certificates.#openKeeper()
     certificates.#adopt(texts)
+    if (delegator !== undefined) await certificates.#keepDelegated(delegator)
     if (admits && !certificates.#knowsAuthority)
       logger.log('warn', 'no-authorities', { mend: 'set certificates.anchorsFile, or enrol' })
     opened.move()
@@ -123,7 +132,17 @@ export class AgentCertificates implements AsyncDisposable {
   }
 
   get #knowsAuthority(): boolean {
-    return this.#anchors.length > 0 || this.#keeper?.trust !== undefined
+    return this.#anchors.length > 0 || (this.#keeper?.trust ?? this.#grant) !== undefined
+  }
+
+  /** The authorities in the settings, in the newest trust bundle and of a delegator, and what the bundles distrust. */
+  get #authorities(): Pick<DelegationGrant, 'anchors' | 'distrusted'> {
+    const { roots = [], distrusted = [] } = this.#keeper?.trust ?? {}
+    const { anchors = [], distrusted: delegated = [] } = this.#grant ?? {}
+    return {
+      anchors: [...this.#anchors, ...roots.map(({ encoded }) => encoded), ...anchors],
+      distrusted: [...distrusted, ...delegated],
+    }
   }
 
   get clock(): Clock {
@@ -133,6 +152,11 @@ export class AgentCertificates implements AsyncDisposable {
   /** What the agent shows to peers in sessions. */
   get credentials(): Credentials | undefined {
     return this.#credentials
+  }
+
+  /** What it shows in their place, if it has a delegator. */
+  get delegated(): Credentials | undefined {
+    return this.#delegated
   }
 
   /** What the agent shows in TLS. Undefined if there is no key. */
@@ -162,6 +186,20 @@ export class AgentCertificates implements AsyncDisposable {
     this.#trust()
     if (isFirst) for (const enrolled of this.#enrolmentWatchers) await enrolled()
     return held
+  }
+
+  /** Lets another agent show this agent's certificate, for up to a day. Throws `NODE_CERTIFICATE`. */
+  async delegate(delegate: AgentId): Promise<DelegationGrant> {
+    const { grantDelegation } = await import('./delegation-grant.ts')
+    const { credentials, peers, clock } = this
+    const { keys } = this.#parts.home
+    return await grantDelegation(delegate, {
+      keys,
+      credentials,
+      peers,
+      clock,
+      ...this.#authorities,
+    })
   }
 
   /** Calls `enrolled` when the agent has got its first certificate. `enrol` waits for it. @internal */
@@ -207,6 +245,20 @@ export class AgentCertificates implements AsyncDisposable {
     await this.#lists?.[Symbol.asyncDispose]()
     await this.#noteMutex.settled()
     this.#keeper = undefined
+  }
+
+  async #keepDelegated(delegator: Delegator): Promise<void> {
+    const { keepDelegated } = await import('./delegation-grant.ts')
+    const { home, clock, logger } = this.#parts
+    const closing = new AbortController()
+    this.#held.push({ [Symbol.dispose]: () => closing.abort() })
+    const adopt = (grant: DelegationGrant) => {
+      this.#grant = grant
+      this.#delegated = credentialsOf([grant.delegation])
+      this.#trust()
+    }
+    const { signal } = closing
+    await keepDelegated(delegator, { delegate: home.keys.agent, clock, logger, signal, adopt })
   }
 
   /** Only an agent that enrols, or verifies certificates, loads the client of authorities. */
@@ -285,11 +337,10 @@ export class AgentCertificates implements AsyncDisposable {
     this.#trust()
   }
 
-  /** The authorities in the settings and in the newest trust bundle, without those that the bundle distrusts. */
   #trust(): void {
-    const { roots = [], distrusted = [] } = this.#keeper?.trust ?? {}
+    const { anchors, distrusted } = this.#authorities
     this.verifier.distrustKeys(distrusted)
-    this.verifier.updateAnchors([...this.#anchors, ...roots.map(({ encoded }) => encoded)])
+    this.verifier.updateAnchors(anchors)
   }
 
   #takeList(list: Uint8Array): void {

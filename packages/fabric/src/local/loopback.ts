@@ -189,7 +189,12 @@ export class Loopback {
 
 /** The agent's limits hold. What concerns networks and the admission of peers does not. */
 function localTo(environment: SessionEnvironment): SessionEnvironment {
-  const { credentials: _certificates, postQuantum: _binding, ...rest } = environment
+  const {
+    credentials: _certificates,
+    delegated: _delegation,
+    postQuantum: _binding,
+    ...rest
+  } = environment
   return {
     ...rest,
     isLoopback: true,

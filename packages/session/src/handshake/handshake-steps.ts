@@ -28,7 +28,7 @@ import {
 import { type TrafficSecrets, trafficSecrets } from '../records/traffic-secrets.ts'
 import type { Credentials } from './credentials.ts'
 import type { EarlyData } from './early-data.ts'
-import { type Accept, decodeHello, type Hello } from './handshake-payload.ts'
+import { type Accept, decodeHello, type Hello, noCertificates } from './handshake-payload.ts'
 import type { NewestRecords } from './newest-records.ts'
 import type { NonceCache } from './nonce-cache.ts'
 import type { OwnBinding, Unproved } from './proof-parts.ts'
@@ -44,6 +44,8 @@ export interface HandshakeContext {
   readonly companion?: (() => P256Companion) | undefined
   /** This agent's certificates, as they are sent. By default there are none. */
   readonly certificates?: Uint8Array | undefined
+  /** Sent in their place, from version 2 on. */
+  readonly delegation?: Uint8Array | undefined
   readonly abilities: Abilities
   /** Whether to refuse handshakes without the post-quantum part. */
   readonly requireHybrid: boolean
@@ -202,8 +204,14 @@ export function outcomeOf(
  * What a peer learns about this agent in a full handshake. A resumed one can replace it only as
  * long as it is the same.
  */
-export function shownBy({ record, certificates }: HandshakeContext): Uint8Array {
-  return certificates === undefined ? record.encoded : concatBytes(record.encoded, certificates)
+export function shownBy({ record, certificates, delegation }: HandshakeContext): Uint8Array {
+  const shown = certificates ?? delegation
+  return shown === undefined ? record.encoded : concatBytes(record.encoded, shown)
+}
+
+/** The field `certificates` of this agent's accept or finish. */
+export function certificatesFor(context: HandshakeContext, { version }: Agreement): Uint8Array {
+  return context.certificates ?? (version > 1 ? context.delegation : undefined) ?? noCertificates
 }
 
 /** Wipes the secrets of a session that will not be opened. */

@@ -52,6 +52,7 @@ import {
 } from './handshake-payload.ts'
 import {
   acceptOf,
+  certificatesFor,
   failed,
   type HandshakeContext,
   type HandshakeStep,
@@ -179,7 +180,7 @@ export class AwaitingAccept {
         binding: own?.encoded,
         record: encodeRecordField(context, this.#noise),
         token: context.token ?? noCertificates,
-        certificates: context.certificates ?? noCertificates,
+        certificates: certificatesFor(context, agreement),
       }),
     )
     const epochMs = this.#hello.timestampMs
@@ -257,7 +258,7 @@ export class AwaitingHello {
       challenge,
       timestampMs: Math.floor(nowMs),
       record: encodeRecordField(context, noise),
-      certificates: context.certificates ?? noCertificates,
+      certificates: certificatesFor(context, agreement),
     })
     const proofs = hello.compressions.includes(proofOffer) ? context.proofs : undefined
     const binding = proofs && (proofs.own?.encoded ?? noCertificates)

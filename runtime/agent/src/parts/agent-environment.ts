@@ -70,6 +70,7 @@ export function environmentOf(parts: EnvironmentParts): SessionEnvironment {
     record: () => parts.record.current(),
     companion: parts.companion,
     credentials: () => certificates.credentials,
+    delegated: () => certificates.delegated,
     authorize: (candidate) => judge.admit(candidate),
     // The FIPS provider may lack ML-DSA and ML-KEM, so peers are not asked to show a binding.
     ...(!isFipsMode() && { postQuantum: () => parts.binding?.current() }),

@@ -4,6 +4,7 @@
 import {
   type AgentAccess,
   AgentCertificates,
+  type Delegator,
   type MeshTrust,
   openAgentAccess,
   openMeshTrust,
@@ -56,6 +57,8 @@ export interface Creation extends ReturnType<typeof configurationOf> {
   readonly waitsForAudit: boolean
   /** The agent of one call or task. It may run beside the agent of its home, and beside other commands. */
   readonly isCommand: boolean
+  /** The agent whose certificate that of a task shows. */
+  readonly delegator?: Delegator | undefined
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

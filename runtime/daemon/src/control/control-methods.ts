@@ -9,7 +9,7 @@ import {
   runnerOf,
   topologyOf,
 } from '@myelin/agent'
-import { MyelinError, withDeadline } from '@myelin/base'
+import { base64urlEncode, MyelinError, withDeadline } from '@myelin/base'
 import type { ControlPeer } from '@myelin/door'
 import type { PeerInfo } from '@myelin/fabric'
 import {
@@ -27,6 +27,7 @@ import {
   changedRoles,
   decodeJoinToken,
   hasFixedRoles,
+  parseAgentId,
   peerRole,
   type TrustEntry,
 } from '@myelin/identity'
@@ -98,6 +99,7 @@ export const ownCalls: MethodCalls<OwnMethods, CallParts> = {
   }),
   join,
   enrol,
+  delegate,
   'trust-list': (_params, { agent }) => ({
     entries: agent.trust.list().map((entry) => {
       const ownName = agent.sessions.known(entry.agent)?.name
@@ -182,6 +184,17 @@ async function invite(
     throw new NodeError('NODE_JOIN', `the token cannot be read (${decoded.fault}); copy all of it`)
   const { expiresMs, addresses: contained } = decoded.value
   return { token, roles, addresses: contained, isLocal: areLocal(contained), expiresMs }
+}
+
+async function delegate(
+  params: ControlMethods['delegate']['params'],
+  { agent }: CallParts,
+): Promise<ControlMethods['delegate']['result']> {
+  const id = parseAgentId(params.agent)
+  if (!id.ok) throw parameterFault('agent must be an agent id')
+  const grant = await coreOf(agent).security.certificates.delegate(id.value)
+  const delegation = base64urlEncode(grant.delegation)
+  return { ...grant, delegation, anchors: grant.anchors.map((one) => base64urlEncode(one)) }
 }
 
 async function enrol(

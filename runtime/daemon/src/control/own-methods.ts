@@ -160,6 +160,17 @@ export const sharedMethods = {
     params: { token, timeoutMs: timeLimit },
     result: objectOf<ControlCertificate>(),
   },
+  delegate: {
+    describes: "Lets the agent of a training show this agent's certificate, for up to a day.",
+    caller: 'owner',
+    params: { agent: shortText },
+    result: objectOf<{
+      readonly delegation: string
+      readonly expiresMs: number
+      readonly anchors: readonly string[]
+      readonly distrusted: readonly string[]
+    }>(),
+  },
   'trust-list': {
     describes: 'Lists the trusted agents. `otherPins` has the pinned keys of all others.',
     caller: 'owner',

@@ -87,6 +87,14 @@ public final class Core {
     }
 
     /**
+     * Lets the agent of a training show this agent's certificate, for up to a day. Only the program that has
+     * started the agent may call it.
+     */
+    public CompletableFuture<Map<String, Object>> delegate(DelegateParams params) {
+        return links.call("delegate", params.fields, Fields::object);
+    }
+
+    /**
      * Lists the trusted agents. {@code otherPins} has the pinned keys of all others. Only the program that has
      * started the agent may call it.
      */
@@ -349,6 +357,16 @@ public final class Core {
         public EnrolParams timeoutMs(long timeoutMs) {
             fields.put("timeoutMs", timeoutMs);
             return this;
+        }
+    }
+
+    /** The parameters of {@link #delegate}. */
+    public static final class DelegateParams {
+        private final Map<String, Object> fields = Json.object();
+
+        /** Takes the required parameters. */
+        public DelegateParams(String agent) {
+            fields.put("agent", agent);
         }
     }
 

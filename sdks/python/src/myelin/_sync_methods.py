@@ -24,6 +24,7 @@ class Methods(Twin[methods.Methods], of=methods.Methods):
     invite_list = blocking(methods.Methods.invite_list)
     invite_withdraw = blocking(methods.Methods.invite_withdraw)
     enrol = blocking(methods.Methods.enrol)
+    delegate = blocking(methods.Methods.delegate)
     trust_list = blocking(methods.Methods.trust_list)
     trust_add = blocking(methods.Methods.trust_add)
     trust_pin = blocking(methods.Methods.trust_pin)

@@ -184,6 +184,20 @@ class Methods(Caller):
         )
         return result
 
+    async def delegate(
+        self,
+        *,
+        agent: str,
+    ) -> dict[str, Any]:
+        """Lets the agent of a training show this agent's certificate, for up to a day. Only the program
+        that has started the agent may call it.
+        """
+        result: dict[str, Any] = await self._call(
+            "delegate",
+            agent=agent,
+        )
+        return result
+
     async def trust_list(self) -> dict[str, Any]:
         """Lists the trusted agents. ``otherPins`` has the pinned keys of all others. Only the program
         that has started the agent may call it.

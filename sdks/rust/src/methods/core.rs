@@ -90,6 +90,12 @@ impl<'a> Core<'a> {
         self.0.call("enrol", params)
     }
 
+    /// Lets the agent of a training show this agent's certificate, for up to a day. Only the
+    /// program that has started the agent may call it.
+    pub fn delegate(&self, params: &DelegateParams) -> Result<Json, Error> {
+        self.0.call("delegate", params)
+    }
+
     /// Lists the trusted agents. `otherPins` has the pinned keys of all others. Only the program
     /// that has started the agent may call it.
     pub fn trust_list(&self) -> Result<Json, Error> {
@@ -317,6 +323,20 @@ impl Encode for EnrolParams {
         Object::default()
             .with("token", &self.token)
             .with("timeoutMs", &self.timeout_ms)
+            .end()
+    }
+}
+
+/// Parameters. Fill in the optional ones with `..Default::default()`.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct DelegateParams {
+    pub agent: String,
+}
+
+impl Encode for DelegateParams {
+    fn encode(&self) -> Result<Option<String>, Error> {
+        Object::default()
+            .with("agent", &self.agent)
             .end()
     }
 }

@@ -211,6 +211,7 @@ export class LastingTraining {
           ...options,
           steered: { ...steered, plan: whole, hooks },
           gather: (agent) => sites.gather(agent),
+          agentHome: experiment.agentHome,
         },
         { ...parts, signal: sites.signal },
       )

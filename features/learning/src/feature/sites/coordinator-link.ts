@@ -31,11 +31,11 @@ export class CoordinatorLink {
   #reports: readonly Report[] = []
   #outdated = new AbortController()
 
-  /** The next poll waits for `onOffers`, which never rejects. */
-  constructor(host: SitesHost, agent: AgentId, onOffers: (link: CoordinatorLink) => Promise<void>) {
+  /** The next poll waits for `onPoll`, which is also called after a failure, and never rejects. */
+  constructor(host: SitesHost, agent: AgentId, onPoll: (link: CoordinatorLink) => Promise<void>) {
     this.#host = host
     this.agent = agent
-    void this.#keepPolling(onOffers)
+    void this.#keepPolling(onPoll)
   }
 
   report(reports: readonly Report[]): void {
@@ -59,7 +59,7 @@ export class CoordinatorLink {
     this.#stopped.abort()
   }
 
-  async #keepPolling(onOffers: (link: CoordinatorLink) => Promise<void>): Promise<void> {
+  async #keepPolling(onPoll: (link: CoordinatorLink) => Promise<void>): Promise<void> {
     const { signal } = this.#stopped
     let known: string | undefined
     for (let failures = 0; !signal.aborted; ) {
@@ -70,11 +70,12 @@ export class CoordinatorLink {
         const { version, offers } = await this.#ask(request, offersCheck, ended)
         Object.assign(this, { offers, problem: undefined, isConnected: true })
         ;[known, failures] = [version, 0]
-        if (!signal.aborted) await onOffers(this)
+        if (!signal.aborted) await onPoll(this)
       } catch (error) {
         if (!ended.aborted) {
           Object.assign(this, { problem: describeError(error), isConnected: false })
           ;[known, failures] = [undefined, failures + 1]
+          await onPoll(this)
         }
       }
       const pauseMs = failures === 0 ? pollGapMs : backoffBoundMs(failures, contactBackoff)

@@ -4,7 +4,7 @@
 
 import { hexEncode, sleep } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { parameterFault } from '@myelin/feature'
+import { NodeError, parameterFault } from '@myelin/feature'
 import type { AgentId } from '@myelin/identity'
 import type { SitesHost } from './host.ts'
 import { awayMs, experimentsMax, pollMs, reviewMs } from './limits.ts'
@@ -67,6 +67,7 @@ export class ExperimentBoard {
     let hasSentBegin = false
     try {
       while (!signal.aborted && this.#open.has(experiment)) {
+        this.#refuseIfRevoked()
         const states = terms.sites.map(({ agent }) => this.#stateOf(agent, experiment))
         const ready = states.filter(({ state }) => isReady(state))
         if (!experiment.hasBegun && ready.length >= terms.sitesMin) {
@@ -134,6 +135,17 @@ export class ExperimentBoard {
   /** Answers the polls, because the agent waits for its handlers before it closes. */
   close(): void {
     this.#closing.abort()
+  }
+
+  /** The sites would only be away, and the training would wait for them. */
+  #refuseIfRevoked(): void {
+    const { fabric, core } = this.#host
+    const { own } = core.credentials
+    if (own === undefined || core.credentials.check(fabric.id, own) !== 'certificate_revoked')
+      return
+    const message =
+      'the certificate of your agent is revoked, so the sites refuse its training; enrol again with a new token, and resume the training'
+    throw new NodeError('NODE_CERTIFICATE', message, { kind: 'usage' })
   }
 
   #announce(): void {

@@ -12,6 +12,11 @@ export interface SitesCore {
     token: string,
     options: { readonly roles?: readonly string[] | undefined; readonly signal: AbortSignal },
   ): Promise<AgentId>
+  readonly credentials: {
+    readonly own: Uint8Array | undefined
+    /** Returns what is wrong with the certificate of an agent. */
+    check(agent: AgentId, encoded: Uint8Array): string | undefined
+  }
   isPinned(peer: AgentId): boolean
   /** Ends the trust and the sessions, and deletes the addresses. Unlike a removal, it lets the peer be joined again. */
   forgetJoined(peer: AgentId): Promise<void>

@@ -7,6 +7,7 @@ import { CoordinatorLink } from './coordinator-link.ts'
 import { ExperimentRun, forgetTrainer } from './experiment-run.ts'
 import type { SitesHost } from './host.ts'
 import { abandonedMs, contactBackoff, displacedMs, graceMs, reviewMs } from './limits.ts'
+import { siteType } from './names.ts'
 import { isSameProgram, type ProgramId } from './program.ts'
 import type { ProgramList } from './program-list.ts'
 import type { Offer, Progress } from './protocol.ts'
@@ -106,7 +107,7 @@ export class SiteRunner {
 
   /** Fetches the programs that the site does not know. They are only stored. */
   async #take(link: CoordinatorLink): Promise<void> {
-    for (const offer of link.offers) {
+    for (const offer of link.isConnected ? link.offers : []) {
       const key = keyOf(link.agent, offer)
       try {
         if (offer.isOver || this.#ended.has(key) || (await this.#store.program(offer))) continue
@@ -131,7 +132,7 @@ export class SiteRunner {
     const offer = link?.offers.find((one) => this.#isRunning(run.from, one))
     if (run.hasEnded) this.#ended.set(keyOf(run.from, run.offer), run.progress)
     const isApproved = (await this.#store.program(run.offer))?.state === 'approved'
-    const isShut = this.#host.judge.isShut(run.offer.trainer)
+    const isShut = this.#host.judge.isShut(run.offer.trainer) || this.#hasLostRight(run.from)
     if (run.hasEnded || link === undefined || !isApproved || isShut) return await this.#stopRun()
     if (offer?.isOver === false) {
       run.renew(offer)
@@ -140,6 +141,12 @@ export class SiteRunner {
     }
     run.missingSinceMs ??= this.#host.clock.monotonicMs()
     if (this.#missingMs() > (offer ? graceMs : abandonedMs)) await this.#stopRun()
+  }
+
+  /** A coordinator that is only away, or whose certificate has lapsed, keeps its experiment. */
+  #hasLostRight(coordinator: AgentId): boolean {
+    const { judge } = this.#host
+    return judge.isShut(coordinator) || judge.gateOf(coordinator)?.mayReceive(siteType) === false
   }
 
   /** Starts the experiment if its time has come. */

@@ -27,6 +27,8 @@ export interface CoordinatorOptions extends SwarmMeshOptions {
   /** Whether the audit log of the home records what each round costs in privacy. */
   readonly audit?: boolean
   readonly role?: StandbyRole | undefined
+  /** The home of the researcher's agent, if that is not the one that other commands use. */
+  readonly agentHome?: string | undefined
 }
 
 export interface TrainingCoordinatorOptions extends CoordinatorOptions, TrainingOptionValues {
@@ -120,14 +122,17 @@ export async function openCoordinator(
   const listen = options.listen.length > 0 ? options.listen : ['/ip4/127.0.0.1/tcp/0']
   const home = options.home === undefined ? {} : { home: options.home }
   if (options.audit === true && options.home === undefined) throw usageError('--audit needs --home')
-  const agent = await host.createAgent({
-    name: 'coordinator',
-    listen: [...listen],
-    ...home,
-    ...(options.audit === true && { audit: { mode: 'required' as const } }),
-    ...swarmMesh(options, 'coordinator'),
-    logger: await host.stderrLogger(),
-  })
+  const agent = await host.createAgent(
+    {
+      name: 'coordinator',
+      listen: [...listen],
+      ...home,
+      ...(options.audit === true && { audit: { mode: 'required' as const } }),
+      ...swarmMesh(options, 'coordinator'),
+      logger: await host.stderrLogger(),
+    },
+    { agentHome: options.agentHome },
+  )
   agent.sessions.watch((event) => {
     if (event.kind !== 'connected') return
     // The other coordinators are no workers.
