@@ -289,6 +289,10 @@ export const toolGroups: Readonly<Record<string, Readonly<Record<string, Tool>>>
       file: 'lab/trials/standing-sites.ts',
       summary: 'run three experiments at three sites in namespaces, with reboots; needs root',
     },
+    consortium: {
+      file: 'lab/trials/consortium/main.ts',
+      summary: 'follow the guide of a consortium in namespaces, up to a served adapter; needs root',
+    },
     mcp: {
       file: 'lab/trials/mcp/main.ts',
       summary: 'check the MCP server with the software of others',

@@ -187,6 +187,13 @@ const release: Readonly<Record<string, Omit<TestStage, 'run'> | Omit<CommandStag
     ...tool('standing-sites'),
     minutes: 3,
   },
+  consortium: {
+    summary: 'three organisations with certificates train an adapter, serve it, and revoke a stage',
+    ...tool('consortium'),
+    after: 'split-chat',
+    minutes: 8,
+    weight: 2,
+  },
   storm: {
     summary: 'every feature under kills, full disks, wrong clocks, restores and upgrades',
     ...tool('storm', '--minutes', '5'),
