@@ -1,5 +1,5 @@
 // Runs each kind of training with workers of this checkout and of an earlier one, under a coordinator of each.
-// Tables need one version, so there both sides have to end and say so.
+// Tables need one version, so there the site has to end and say so.
 //
 //   npm run lab -- training-versions CHECKOUT
 
@@ -160,9 +160,10 @@ async function refusals(chief: string, site: string): Promise<string> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'myelin-versions-'))
   writeFileSync(join(folder.path, 'rows.csv'), `x,y\n${'1,a\n2,b\n'.repeat(20)}`)
   let printed = ''
+  const stop = new AbortController()
   const run = (root: string, words: string) =>
     new Promise<string>((resolve) => {
-      const options = { cwd: folder.path, timeout: 90_000 }
+      const options = { cwd: folder.path, timeout: 90_000, signal: stop.signal }
       const child = execFile(process.execPath, commandOf(root, words), options, (_, __, errors) =>
         resolve(errors),
       )
@@ -173,7 +174,9 @@ async function refusals(chief: string, site: string): Promise<string> {
   const started = run(chief, 'learn start --agents 1 --target y --listen /ip4/127.0.0.1/tcp/0')
   const token = () => /myelin-join-\S+(?=\s)/.exec(printed)?.[0]
   await eventually(() => token() !== undefined)
-  const errors = await Promise.all([started, run(site, `learn join ${token()} --data rows.csv`)])
-  for (const error of errors) assert.match(error, /^error: .*another version.*install the same/m)
-  return errors.join('')
+  const error = await run(site, `learn join ${token()} --data rows.csv`)
+  stop.abort()
+  await started
+  assert.match(error, /^error: .*another version.*install the same/m)
+  return error
 }

@@ -128,7 +128,12 @@ export type { MeshMessaging, Messaging } from './messaging.ts'
 export { programMembers, programMesh } from './program-members.ts'
 export { type Served, type ServedTopic, servedOf, servicesType } from './services.ts'
 export { Coordinator, type CoordinatorEvent } from './tasks/coordinator.ts'
-export { connectCoordinator, type WorkerAgent, workLoop } from './tasks/coordinator-client.ts'
+export {
+  type CoordinatorClient,
+  connectCoordinator,
+  type WorkerAgent,
+  workLoop,
+} from './tasks/coordinator-client.ts'
 export { refuseDispatcher } from './tasks/dispatchers.ts'
 export { TaskBoard } from './tasks/task-board.ts'
 export { type GapListener, type Gaps, withGap } from './topics/gaps.ts'

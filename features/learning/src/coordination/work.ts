@@ -1,8 +1,21 @@
 // The worker's side of a training, whatever it trains: it finds the coordinator that leads, and does its tasks.
 
-import { type Clock, type Logger, MyelinError, type Random, utf8Decode } from '@myelin/base'
-import { type BackoffOptions, type PeerTarget, type WorkerAgent, workLoop } from '@myelin/fabric'
-import type { AgentId } from '@myelin/identity'
+import {
+  type Clock,
+  equalBytes,
+  type Logger,
+  type Random,
+  utf8Decode,
+  utf8Encode,
+} from '@myelin/base'
+import {
+  type BackoffOptions,
+  type CoordinatorClient,
+  type PeerTarget,
+  Refusal,
+  type WorkerAgent,
+  workLoop,
+} from '@myelin/fabric'
 import type { TaskAssignment } from '@myelin/wire'
 import { demand, LearningError } from '../errors.ts'
 import type { ReceiptChecker } from '../receipts/receipt-checker.ts'
@@ -27,14 +40,27 @@ export interface Work {
   /** What it says when it registers. */
   readonly metadata: Uint8Array
   readonly receipts: ReceiptChecker | undefined
-  run(task: TaskAssignment, coordinator: AgentId): Promise<void>
-  /** What the coordinator may hear of an error of `run`, whose own text may quote the data. */
-  disclose(error: unknown): { readonly detail?: string; readonly isRefusal: boolean }
+  run(task: TaskAssignment, client: CoordinatorClient): Promise<void>
+  /**
+   * What the coordinator may hear of an error of `run`, whose own text may quote the data. Undefined for an error of the
+   * connection, after which the worker goes on.
+   */
+  disclose(error: unknown): { readonly detail?: string; readonly isRefusal: boolean } | undefined
+  /** Called with each failure to reach the coordinator. A result ends the work with that error. */
+  onAway?(error: unknown): Error | undefined
 }
 
-const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIMESTAMP))/
+/** With this action, a worker says why it does not answer a question. */
+export const declineAction = 'declined'
+/** The metadata of a site with a table begins with it. */
+export const tableMark: Uint8Array = utf8Encode('table')
+
 /** A standby takes over within seconds, so its workers ask that often. */
 const standbyBackoff: BackoffOptions = { firstMs: 100, maxMs: 2_000 }
+
+export function hasTable(metadata: Uint8Array): boolean {
+  return equalBytes(metadata.subarray(0, tableMark.length), tableMark)
+}
 
 /** The options of `workLoop` with which a worker asks one coordinator after the other until one accepts it. */
 export function inTurn(coordinators: Coordinators): {
@@ -71,28 +97,31 @@ export async function workUntilEnd(parts: WorkerParts, work: Work): Promise<void
     signal: AbortSignal.any([parts.signal, over.signal]),
     metadata: work.metadata,
     onNotice: work.receipts?.take,
-    onAway: (awayMs) => {
+    onAway: (awayMs, error) => {
+      const final = work.onAway?.(error)
+      if (final !== undefined) return giveUp(final)
       const message = `the coordinator has been away for ${patienceMs / 1000} s`
       if (awayMs >= patienceMs) giveUp(new LearningError('LEARNING_SWARM_FAILED', message))
     },
-    work: async (task, { coordinator }) => {
+    work: async (task, client) => {
       if (task.kind === farewellKind) return over.abort()
-      if (task.kind === failureKind)
-        return giveUp(
-          new LearningError('LEARNING_SWARM_FAILED', shown(utf8Decode(task.body) ?? '')),
-        )
+      if (task.kind === failureKind) {
+        const message = `the training has failed: ${shown(utf8Decode(task.body) ?? '')}`
+        return giveUp(new LearningError('LEARNING_SWARM_FAILED', message))
+      }
       try {
-        await work.run(task, coordinator)
+        await work.run(task, client)
       } catch (error) {
-        if (isPassing(error)) throw error
-        const { detail, isRefusal } = work.disclose(error)
+        const disclosed = parts.signal.aborted ? undefined : work.disclose(error)
+        if (disclosed === undefined) throw error
+        const { detail, isRefusal } = disclosed
         const status = {
           state: 'failed',
           taskId: task.taskId,
           ...(detail && { detail: detail.slice(0, 400).toWellFormed() }),
           ...(isRefusal && { metrics: { isRefusal: 1 } }),
         } as const
-        await agent.send(coordinator, 'status-update', status).catch(() => {})
+        await agent.send(client.coordinator, 'status-update', status).catch(() => {})
         giveUp(error)
       }
     },
@@ -100,13 +129,23 @@ export async function workUntilEnd(parts: WorkerParts, work: Work): Promise<void
   if (failure !== undefined) throw failure.error
 }
 
+/** Answers the question that a worker has got, or declines it if `answer` throws a `Refusal`. */
+export async function reportAnswer(
+  agent: WorkerAgent,
+  client: CoordinatorClient,
+  answer: () => Promise<Uint8Array>,
+): Promise<void> {
+  try {
+    client.report(await answer())
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    const decline = { action: declineAction, body: utf8Encode(error.message) }
+    // If this is lost, the worker gets the question again.
+    await agent.request(client.coordinator, 'coordination', decline).catch(() => {})
+  }
+}
+
 /** The text is the coordinator's. */
 export function shown(text: string): string {
   return text.slice(0, 2_000).replace(/\p{C}/gu, ' ')
-}
-
-/** What happens on the path, as at a captive portal, must not cost a result. */
-function isPassing(error: unknown): boolean {
-  if (!(error instanceof MyelinError)) return false
-  return error.kind === 'recoverable' || pathFaults.test(error.code)
 }

@@ -1,16 +1,15 @@
 // How the answers of a masked sum arrive: in one message, in pieces or in a stream.
 
-import { emptyBytes, hexDecode, utf8Decode } from '@myelin/base'
+import { emptyBytes, hexDecode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination } from '@myelin/wire'
 import type { Questions } from '../coordination/questions.ts'
 import type { ArrivingFile } from '../transfer/arriving-file.ts'
 import { hidingActions } from './hiding.ts'
-import { ModelPieces } from './model-pieces.ts'
+import { ModelPieces, pieceActions } from './model-pieces.ts'
 import type { UploadTerms } from './model-transfers.ts'
 
-const reasonBytesMax = 200
 const sparesMax = 3
 
 interface UploadParts {
@@ -39,12 +38,8 @@ export class MaskedUploads {
     const { questions } = this.#parts
     const { action, body } = question
     if (questions.taskOf(worker) === undefined) return { action: 'too-late', body: emptyBytes }
-    if (action === 'put-piece') return this.#pieces.answer(worker, question)
+    if (pieceActions.includes(action)) return this.#pieces.answer(worker, question)
     if (action === hidingActions.answer) questions.take(worker, this.#bytesOf(worker, body))
-    else {
-      const reason = utf8Decode(body.subarray(0, reasonBytesMax))?.replace(/\p{C}/gu, ' ')
-      questions.drop(worker, `has left the sum: ${reason ?? 'see its output'}`)
-    }
     return { action: 'accepted', body: emptyBytes }
   }
 

@@ -1,8 +1,9 @@
 // A worker for your own model in TypeScript. It does what `myelin.swarm.work` does in Python.
 
+import { MyelinError } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { publicKeyOf } from '@myelin/identity'
-import { workUntilEnd } from '../coordination/work.ts'
+import { type Work, workUntilEnd } from '../coordination/work.ts'
 import { checkOptions, LearningError } from '../errors.ts'
 import { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import { ModelTasks } from './model-tasks.ts'
@@ -11,6 +12,7 @@ import { UpdateGuard } from './update-guard.ts'
 import { piecesVersion, planRevision, startIdBytes, streamVersion } from './worker-versions.ts'
 
 const patienceMsDefault = 3_600_000
+const pathFaults = /^(?:TRANSPORT_|SESSION_(?:HANDSHAKE|PROTOCOL|RECORD_OPEN|TIMESTAMP))/
 const disclosedCodes: readonly string[] = ['LEARNING_TASK_INVALID', 'LEARNING_WEIGHTS_INVALID']
 
 const modelWorkerRules: OptionRules<ModelWorkerOptions> = {
@@ -52,11 +54,17 @@ export async function runModelWorker(options: ModelWorkerOptions): Promise<void>
     {
       metadata: Uint8Array.of(version, ...start, planRevision),
       receipts,
-      run: (task, coordinator) => tasks.run(task, coordinator),
-      disclose: (error) =>
-        error instanceof LearningError && disclosedCodes.includes(error.code)
-          ? { detail: error.message, isRefusal: error.code === 'LEARNING_TASK_INVALID' }
-          : { isRefusal: false },
+      run: (task, { coordinator }) => tasks.run(task, coordinator),
+      disclose,
     },
   )
+}
+
+function disclose(error: unknown): ReturnType<Work['disclose']> {
+  if (!(error instanceof MyelinError)) return { isRefusal: false }
+  // What happens on the path, as at a captive portal, must not cost a result.
+  if (error.kind === 'recoverable' || pathFaults.test(error.code)) return undefined
+  if (!(error instanceof LearningError && disclosedCodes.includes(error.code)))
+    return { isRefusal: false }
+  return { detail: error.message, isRefusal: error.code === 'LEARNING_TASK_INVALID' }
 }

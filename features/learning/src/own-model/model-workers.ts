@@ -1,10 +1,11 @@
 // Talks to the workers of your own model: admits them, runs the steps of a round, and passes on what they send.
 
 import { emptyBytes, type Result } from '@myelin/base'
-import { Coordinator, type CoordinatorEvent, type Received } from '@myelin/fabric'
+import type { Coordinator, CoordinatorEvent } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { Coordination, StatusUpdate } from '@myelin/wire'
-import { Questions } from '../coordination/questions.ts'
+import type { Questions } from '../coordination/questions.ts'
+import { Workers } from '../coordination/workers.ts'
 import { taskStartsMax } from '../limits.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
 import { type Member, Roster, updateAnswer } from '../rounds/roster.ts'
@@ -67,30 +68,27 @@ export class ModelWorkers implements AsyncDisposable {
   readonly roster: Roster
 
   constructor(options: WorkersOptions, model: GlobalModel) {
-    const { agent, clock, logger, plan, onEvent } = options
+    const { agent, clock, plan, onEvent } = options
     this.#model = model
     this.#options = options
     this.roster = new Roster(plan.workers)
-    this.coordinator = this.#resources.use(
-      new Coordinator({
-        agent,
-        clock,
-        logger,
-        attemptsMax: Number.POSITIVE_INFINITY,
-        onEvent: (event) => this.#hear(event),
+    const { coordinator, questions } = this.#resources.use(
+      new Workers(options, {
         mayRegister: (_worker, said) => objectionTo(said, plan) ?? true,
-        answer: (worker, question) => this.#answer(worker, question),
         beforeTask: (worker) => this.#mayStart(worker),
+        answer: (worker, question) => this.#answer(worker, question),
+        onEvent: (event) => this.#hear(event),
+        onStatus: (worker, status) => this.#takeStatus(worker, status),
       }),
     )
-    this.#questions = this.#resources.use(new Questions(this.coordinator, options))
+    this.coordinator = coordinator
+    this.#questions = questions
     this.#resources.use(
       agent.handle(
         'neural-update',
         ({ from, payload }) => this.#open?.takeUpdate(from, payload) ?? updateAnswer('too-late'),
       ),
     )
-    this.#resources.use(agent.handle('status-update', (message) => this.#takeStatus(message)))
     this.#transfers = new ModelTransfers({
       agent,
       clock,
@@ -230,7 +228,6 @@ export class ModelWorkers implements AsyncDisposable {
     if (event.kind === 'worker-registered') this.#welcome(event.worker)
     const member = event.kind === 'worker-lost' ? this.roster.find(event.worker) : undefined
     if (member !== undefined) member.absence = { kind: 'left', reason: 'has left' }
-    if (member !== undefined) this.#questions.lost(member.agent)
   }
 
   #welcome(worker: AgentId): void {
@@ -268,15 +265,15 @@ export class ModelWorkers implements AsyncDisposable {
     // A late worker gets tasks again when it asks for one.
     if (action === 'request-task' && this.roster.find(worker)?.absence?.kind === 'late')
       this.#welcome(worker)
-    if (!pieceActions.includes(action) && !Object.hasOwn(hidingActions, action)) return undefined
+    if (![...pieceActions, hidingActions.held, hidingActions.answer].includes(action))
+      return undefined
     const tooLate = { action: 'too-late', body: emptyBytes }
     return (this.#uploads ?? this.#open)?.answer(worker, question) ?? tooLate
   }
 
-  #takeStatus({ payload, from }: Received<StatusUpdate>): void {
+  #takeStatus(from: AgentId, payload: StatusUpdate): void {
     const { state, taskId = '', detail } = payload
     const open = this.#open
-    if (!this.coordinator.has(from)) return
     this.#options.onEvent({ kind: 'status', worker: from, status: payload })
     const isCurrent =
       open?.step.awaits(from, taskId) === true || this.#questions.taskOf(from) === taskId

@@ -36,6 +36,7 @@ export function areEnoughSums(
   return 2 * usable > groups && (rule === undefined || usable + spoiled >= updatesMin(rule, 1))
 }
 
-function groupCount(workers: number): number {
+/** How many groups so many workers form for a rule. */
+export function groupCount(workers: number): number {
   return Math.max(1, Math.floor(workers / aggregationMembersMin))
 }

@@ -39,7 +39,7 @@ export function conflictIn(
   const first = (...fields: Field[]) => fields.filter((field) => chosen[field]).map(name)[0]
   const hiding = first('isPrivate', 'hasSecondServer')
   // A rule compares the masked sums of small groups.
-  const hasGroups = (task === 'digits' || task === 'model') && plan.isPrivate && rule
+  const hasGroups = task !== 'devices' && plan.isPrivate && rule
   const reader =
     first('compression', 'examplesMax', 'weightMax', 'noiseBy') ?? (!hasGroups && first('rule'))
   const mend = 'leave one of them out'

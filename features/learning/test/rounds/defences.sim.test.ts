@@ -7,8 +7,11 @@ import { memoryStore } from '@myelin/base/system'
 import { Refusal } from '@myelin/fabric'
 import { robustRules, SeededRandom } from '@myelin/learning'
 import { joinSession, runSession } from '@myelin/learning/devices'
-import { loadCheckpoint, saveCheckpoint } from '../../src/tables/training/table-checkpoint.ts'
-import type { TableOutcome } from '../../src/tables/training/table-coordinator.ts'
+import {
+  loadCheckpoint,
+  saveCheckpoint,
+  type TableOutcome,
+} from '../../src/tables/training/table-checkpoint.ts'
 import { type Cast, withCast } from './cast.ts'
 import { type Lie, tables } from './table-task.ts'
 import { devices, digits, ownModel, type Training } from './tasks.ts'
@@ -57,6 +60,7 @@ const againstLies: Record<string, Training> = {
   }),
   'own model, bounds': ownModel({ examplesMax: 10, weightMax: 10 }),
   'own model, budget and median': ownModel({ privacy: modelPrivacy, rule: 'median' }),
+  'tables, masks, budget and median': tables({ isPrivate, epsilon: 20, rule: 'median', sites: 10 }),
   'tables, budget and median': tables({ epsilon: 20, rule: 'median' }),
   'devices, budget and median': devices({ rule: 'median' }, modelPrivacy),
   'devices, bounds': devices({ examplesMax: 10, rmsMax: 10 }),
@@ -80,7 +84,7 @@ const refused: readonly (readonly [Training, RegExp])[] = [
   [ownModel({ isPrivate, rule: 'krum', workers: 9 }), /rule krum needs workers 15 or more/],
   [ownModel({ isPrivate, rule: 'median', workers: 9, sumBits: 32 }), /without a robust rule/],
   [ownModel({ isPrivate, weightMax: 1 }), /weightMax needs single/],
-  [tables({ isPrivate, rule: 'median' }), /rule needs single updates, which isPrivate hides/],
+  [tables({ isPrivate, rule: 'median' }), /isPrivate with rule median needs workers 9 or more/],
   [tables({ sites: 4, rule: 'krum' }), /rule krum needs workers 5 or more/],
   [devices({ isPrivate } as object), /isPrivate/],
   [devices({ rule: 'mode' as 'median' }), /rule must be one of/],
@@ -149,15 +153,15 @@ const siteLies: Record<string, Lie> = {
   'text among numbers': { cells: { size: 'large' } },
   'far values': { cells: { size: 1e25 } },
   'a column too many': { cells: { extra: 1 } },
-  'a missing column': { presence: () => ({ columns: ['y'] }) },
-  'another version': { presence: () => ({ version: 99 }) },
-  'a fault': { presence: () => ({ fault: 'none' }) },
+  'a missing column': { columns: ['y'] },
+  'another version': { presence: { version: 99 } },
+  'a fault': { status: { state: 'failed', detail: 'none' } },
   NaN: everywhere(() => Number.NaN),
   'short answers': { answer: (all) => all.subarray(1) },
   refusals: { answer: () => Promise.reject(new Refusal('no')) },
   'progress without end': {
     answer: () => new Promise(() => {}),
-    presence: () => ({ pulse: random.unit() }),
+    status: { state: 'busy' },
   },
 }
 

@@ -168,7 +168,6 @@ for (const isPrivate of [false, true])
           ownSites: 0,
           tell() {},
           onNote() {},
-          async keep() {},
         }),
         ...sites,
       ])

@@ -11,6 +11,9 @@ import {
   runModelCoordinator,
   runModelWorker,
 } from '@myelin/learning'
+import { runTableCoordinator } from '../../src/tables/training/table-coordinator.ts'
+import { runTableWorker } from '../../src/tables/training/table-worker.ts'
+import { madeUp } from '../tables/training/sites.ts'
 import { type Chiefs, type Party, withChiefs } from './cast.ts'
 
 const slow = { tags: ['slow'] }
@@ -97,6 +100,66 @@ for (const [name, plan, weights] of [
       }
     }),
   )
+
+/** With `losesLeader`, the first leader disappears in round 2. */
+function trainOnTables(losesLeader: boolean) {
+  return withChiefs(3, 2, async ({ chiefs, workers }) => {
+    const columns = { target: 'y', ignore: [], categorical: [], activation: 'none' } as const
+    const plan = { ...columns, sites: 2, rounds: 3, seed: 1, isPrivate: false }
+    let isToLose = losesLeader
+    const runs = chiefs.map(({ agent, logger, signer, ports, stop }) =>
+      runTableCoordinator({
+        ...ports,
+        agent,
+        logger,
+        signer,
+        plan,
+        cluster: agent.cluster,
+        store: memoryStore(),
+        patienceMs: 5_000,
+        gatherMs: 60_000,
+        ownSites: 0,
+        onNote() {},
+        tell: (event) => {
+          if (!isToLose || event.kind !== 'round-started' || event.round !== 2) return
+          isToLose = false
+          void sleep(ports.clock, 200).then(stop)
+        },
+      }),
+    )
+    const sites = workers.map(async ({ agent, logger, signer, ports }) => {
+      const confirmed: unknown[] = []
+      const { model } = await runTableWorker({
+        ...ports,
+        agent,
+        logger,
+        signer,
+        name: agent.name,
+        coordinator: chiefs.map((chief) => chief.agent.id),
+        table: madeUp(agent.name, 60, (random, at) => ({ x: at / 7, y: at + random.unit() })),
+        isPrivate: false,
+        patienceMs: 60_000,
+        pause: async () => {},
+        onReceipt: (event) => confirmed.push('round' in event ? event.round : event.reason),
+      })
+      assert.deepEqual(confirmed, [1, 2, 3])
+      return { model }
+    })
+    const ends = await Promise.allSettled([...runs, ...sites])
+    return ends.flatMap((end) =>
+      end.status === 'fulfilled' ? [end.value.model.network.weights] : [],
+    )
+  })
+}
+
+test(
+  'a training on tables outlives its coordinator, and all get the same model',
+  slow,
+  async () => {
+    const [undisturbed] = await trainOnTables(false)
+    assert.deepEqual(await trainOnTables(true), Array(4).fill(undisturbed))
+  },
+)
 
 test('the round that a lost leader has begun stays in the privacy account', slow, () =>
   withChiefs(3, 1, async (cast) => {

@@ -192,7 +192,6 @@ async function tables(
     ownSites: 0,
     tell: () => {},
     onNote: () => {},
-    keep: async () => {},
   }).finally(() => assert.doesNotReject(loadCheckpoint(store)))
   requireFinite(model.network.weights)
   const opened = tableModelFromFile(tableModelToFile(model))

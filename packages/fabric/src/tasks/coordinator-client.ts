@@ -26,6 +26,8 @@ export interface CoordinatorClient {
   readonly coordinator: AgentId
   /** Registers this worker. Call it again after the connection was lost. */
   registerAgent(metadata?: Uint8Array): Promise<void>
+  /** Sends the result of the present task with the next request for a task. It is lost if that request fails. */
+  report(result: Uint8Array): void
   /** Resolves with a task, or with undefined if there was none for a while; then ask again. */
   requestTaskAssignment(signal?: AbortSignal): Promise<TaskAssignment | undefined>
 }
@@ -44,8 +46,13 @@ export async function connectCoordinator(
   onNotice?: OnNotice,
 ): Promise<CoordinatorClient> {
   const { agent: coordinator } = await agent.connect(target, { signal })
+  const request: Coordination = { action: 'request-task', body: emptyBytes }
+  let next = request
   return {
     coordinator,
+    report: (body) => {
+      next = { action: 'report-task', body }
+    },
     registerAgent: async (metadata = emptyBytes) => {
       const answer = await agent.request(
         coordinator,
@@ -56,7 +63,8 @@ export async function connectCoordinator(
       if (answer.type !== 'coordination') throw unexpected(answer.type)
     },
     requestTaskAssignment: async (taskSignal) => {
-      const question = { action: 'request-task', body: emptyBytes }
+      const question = next
+      next = request
       // The coordinator holds the request until there is a task, so this timeout has to be longer
       // than its own.
       const options = { signal: taskSignal ?? signal, stallMs: 3 * taskWaitMs }
@@ -87,7 +95,7 @@ export interface WorkLoopOptions {
   /** The pauses between attempts to reach the coordinator. */
   readonly backoff?: BackoffOptions
   /** Called after each failure, with the time since the first one. It does not count while `work` runs. */
-  readonly onAway?: (awayMs: number) => void
+  readonly onAway?: (awayMs: number, error: unknown) => void
 }
 
 /**
@@ -133,7 +141,7 @@ export async function workLoop(options: WorkLoopOptions): Promise<void> {
       if (hasReason(error, 'worker_not_accepted')) throw error
       failures += 1
       awaySinceMs ??= clock.monotonicMs()
-      options.onAway?.(clock.monotonicMs() - awaySinceMs)
+      options.onAway?.(clock.monotonicMs() - awaySinceMs, error)
       const delayMs = backoffMs(failures, random, options.backoff)
       logger.log('info', 'coordinator-lost', {
         reason: describeError(error),

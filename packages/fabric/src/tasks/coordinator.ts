@@ -4,7 +4,8 @@
 //
 // On the wire there are `coordination` requests with the actions `register` (answered with
 // `registered`) and `request-task` (answered with a task-assignment, a notice, or `no-task` after a
-// while). Results arrive as any type that the application handles. A worker that is busy keeps a
+// while). Results arrive as any type that the application handles, or in `report-task`, which also asks for the
+// next task, and so saves a round trip. A worker that is busy keeps a
 // request with `still-working` open, so that its session is in use and it notices a loss at once.
 
 import { type Clock, checkedVerdict, emptyBytes, type Logger, type Timer } from '@myelin/base'
@@ -54,6 +55,8 @@ export interface CoordinatorOptions {
   readonly beforeTask?: (worker: AgentId, task: TaskAssignment) => Promise<boolean> | boolean
   /** Answers further actions, or returns undefined for an unknown one. */
   readonly answer?: (from: AgentId, question: Coordination) => Coordination | undefined
+  /** Takes what a registered worker has passed to `report`. */
+  readonly onResult?: (worker: AgentId, result: Uint8Array) => void
   /** Called for each event of workers and tasks. */
   readonly onEvent?: (event: CoordinatorEvent) => void
 }
@@ -201,12 +204,16 @@ export class Coordinator implements Disposable {
     const answer = this.#options.answer?.(from, payload)
     if (answer !== undefined) return answer
     if (payload.action === 'still-working') return await this.#stayInTouch(from)
-    if (payload.action !== 'request-task')
+    if (payload.action !== 'request-task' && payload.action !== 'report-task')
       throw new Refusal('unknown action; this coordinator knows register and request-task', {
         reason: 'unknown_action',
       })
     if (!this.#workers.has(from))
-      throw new Refusal('this worker is not registered; send register first')
+      throw new Refusal('this worker is not registered; send register first', {
+        reason: 'not_registered',
+      })
+    if (payload.action === 'report-task')
+      this.#options.onResult?.(from, new Uint8Array(payload.body))
     const notice = this.#notices.get(from)?.shift()
     if (notice !== undefined) return notice
     const task = this.#assign(from) ?? (await this.#waiting.hold(from))

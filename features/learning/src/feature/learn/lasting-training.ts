@@ -223,7 +223,7 @@ export class LastingTraining {
   }
 
   async #runTables(parts: Omit<TableTrainingParts, 'note'>): Promise<TableReport> {
-    const { given, home, waitMs, sitesMin } = this.#options
+    const { given, home, waitMs, sitesMin, role } = this.#options
     const { coordinateTables } = await import('../tables/coordinate-tables.ts')
     const site = [`--data=${given.data}`, `--home=${join(home, workersFolder, '1')}`]
     const own = given.data === undefined ? [] : [[...site, ...readingWords(given)]]
@@ -236,6 +236,7 @@ export class LastingTraining {
       tokens: this.#tokens,
       waitMs,
       sitesMin,
+      role,
     }
     const { report } = await coordinateTables(options, {
       ...parts,

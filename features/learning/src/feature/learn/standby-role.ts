@@ -33,7 +33,12 @@ export function lastingRole(
     )
   if (training.hasSites)
     throw usageError('standing sites know only one coordinator; leave out --standbys and --join')
-  if (!isOwnModel(training.options.model))
+  const { target, data, model } = training.options
+  if (target !== undefined && data !== undefined)
+    throw usageError(
+      'a site needs a token of each coordinator; leave out --data, and run "myelin learn join" for this table',
+    )
+  if (target === undefined && !isOwnModel(model))
     throw usageError('for digits, give --standbys and --join to "myelin swarm coordinate"')
   return { ...given, standbys, isNew: stored === undefined }
 }

@@ -1,19 +1,24 @@
 // Coordinates a training on tables, and runs the sites of this machine as processes of their own.
 
-import { type Store, sleep, utf8Encode } from '@myelin/base'
+import { sleep } from '@myelin/base'
 import { fileStore, memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { CliError, printableReason, tellingStop } from '@myelin/command'
+import { publicKeyOf } from '@myelin/identity'
 import { LearningError } from '../../errors.ts'
 import type { OnTurn } from '../../rounds/events.ts'
 import type { SiteReport } from '../../tables/table-report.ts'
 import type { TablePlan } from '../../tables/training/fit-plan.ts'
-import { runTableCoordinator, type TableOutcome } from '../../tables/training/table-coordinator.ts'
-import { tableModelFromFile, tableModelToFile } from '../../tables/use/model-file.ts'
-import { reportFromFile } from '../../tables/use/report-file.ts'
+import {
+  loadOutcome,
+  saveOutcome,
+  type TableOutcome,
+} from '../../tables/training/table-checkpoint.ts'
+import { runTableCoordinator } from '../../tables/training/table-coordinator.ts'
 import { withVerdict } from '../../tables/use/report-verdict.ts'
 import type { TrainingHost } from '../host.ts'
 import { Child, reasonOf } from '../swarm/child.ts'
 import { openCoordinator, whatStays } from '../swarm/coordinate-training.ts'
+import { type StandbyRole, withStandbys } from '../swarm/coordinators.ts'
 import type { TrainingLine } from '../swarm/events.ts'
 import type { SiteLine } from './join-tables.ts'
 
@@ -27,6 +32,7 @@ export interface TableTrainingOptions {
   readonly tokens: number
   readonly waitMs?: number | undefined
   readonly sitesMin?: number | undefined
+  readonly role?: StandbyRole | undefined
 }
 
 export interface TableTrainingParts {
@@ -46,30 +52,22 @@ const graceMs = 3_000
 
 /** The report also has the figures of the sites of this machine, which a private training does not send. */
 export async function coordinateTables(
-  { plan, home, listen, own, tokens, waitMs, sitesMin }: TableTrainingOptions,
+  { plan, home, listen, own, tokens, waitMs, sitesMin, role }: TableTrainingOptions,
   { host, say, onTurn, note, signal }: TableTrainingParts,
 ): Promise<TableOutcome> {
   using _lock = (await import('../training-folder.ts')).lockTraining(home)
   const store = home === undefined ? memoryStore() : fileStore(home)
-  const stored = await storedOutcome(store)
+  // A coordinator can be stopped between its result and its record. Its sites may have left by then.
+  const stored = await loadOutcome(store)
   if (stored !== undefined) return stored
   const mesh = { discovery: undefined, bootstrap: [], 'mesh-key': undefined }
-  const coordinator = { ...mesh, home, listen, tokens: String(tokens) }
+  const coordinator = { ...mesh, home, role, listen, tokens: String(tokens) }
   await using agent = await openCoordinator(coordinator, { host, members: plan.sites, say })
-  agent.sessions.watch((event) => {
-    if (event.kind === 'disconnected' && !agent.peers().some((one) => one.agent === event.agent))
-      onTurn?.({ worker: event.agent, is: 'absent' })
-  })
   const failure = new AbortController()
   const reports: SiteReport[] = []
   const doubts: string[] = []
   const sites: Child[] = []
-  let outcome: TableOutcome | undefined
-  const keep = async (kept: TableOutcome) => {
-    outcome = kept
-    await store.put('model.safetensors', tableModelToFile(kept.model))
-    await store.put('report.json', utf8Encode(JSON.stringify(kept.report)))
-  }
+  let isTrained = false
   const stopSites = () => Promise.all(sites.map((site) => site.stop(graceMs)))
   const endSites = async () => {
     // With a budget, they measure the model only now.
@@ -92,7 +90,7 @@ export async function coordinateTables(
         input: await agent.invite({ roles: ['worker'] }),
         onLine: (line) => hear(line as SiteLine),
         onExit: ({ code, signal: name, stderr, error }) => {
-          if (outcome !== undefined) return
+          if (code === 0 || isTrained) return
           if (error?.code === 'LEARNING_DATASET_INVALID') fail(error.message)
           else
             fail(`a site of this machine has ended: ${name ?? `code ${code}`}${reasonOf(stderr)}`)
@@ -100,28 +98,39 @@ export async function coordinateTables(
       })
       sites.push(site)
     }
-    const training = runTableCoordinator({
-      agent,
-      plan,
-      store,
-      keep,
-      sitesMin,
-      onTurn,
-      onNote: (text) => note(printableReason(text)),
-      clock: systemClock,
-      random: systemRandom,
-      gatherMs: waitMs ?? gatherMs,
-      ownSites: own.length,
-      patienceMs: waitMs ?? patienceMs,
-      signal: AbortSignal.any([signal, failure.signal]),
-      tell: (swarm) => say({ event: 'swarm', swarm }),
-    })
-    const { model, report } = await tellingStop(training, whatStays(home))
+    const logger = await host.stderrLogger()
+    const { model, report } = await withStandbys(
+      role,
+      { agent, say, logger, signal },
+      (cluster) => {
+        const training = runTableCoordinator({
+          agent,
+          plan,
+          store,
+          cluster,
+          logger,
+          sitesMin,
+          onTurn,
+          signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
+          onNote: (text) => note(printableReason(text)),
+          clock: systemClock,
+          random: systemRandom,
+          gatherMs: waitMs ?? gatherMs,
+          ownSites: own.length,
+          patienceMs: waitMs ?? patienceMs,
+          signal: AbortSignal.any([signal, failure.signal]),
+          tell: (swarm) => say({ event: 'swarm', swarm }),
+        })
+        return tellingStop(training, whatStays(home))
+      },
+    )
+    isTrained = true
     await endSites()
-    if (report.sites.length > 0) return { model, report }
+    if (report.sites.length > 0 || reports.length === 0) return { model, report }
     reports.sort((a, b) => (a.name < b.name ? -1 : 1))
-    await keep({ model, report: withVerdict({ ...report, sites: reports }) })
-    return outcome as TableOutcome
+    const outcome = { model, report: withVerdict({ ...report, sites: reports }) }
+    await saveOutcome(store, outcome)
+    return outcome
   } catch (error) {
     if (!(error instanceof LearningError)) throw error
     if (error.kind !== 'recoverable') {
@@ -143,12 +152,4 @@ export async function coordinateTables(
   } finally {
     await stopSites()
   }
-}
-
-/** A coordinator can be stopped between its result and its record. Its sites may have left by then. */
-async function storedOutcome(store: Store): Promise<TableOutcome | undefined> {
-  const [file, text] = [await store.get('model.safetensors'), await store.get('report.json')]
-  if (file === undefined || text === undefined) return undefined
-  const [model, report] = [tableModelFromFile(file), reportFromFile(text)]
-  return model.ok && report !== undefined ? { model: model.value, report } : undefined
 }

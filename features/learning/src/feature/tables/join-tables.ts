@@ -53,7 +53,8 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
   const { model, report } = await asWorker({ ...options, name }, parts, async (joined) => {
     const outcome = await runTableWorker({
       agent: joined.agent,
-      coordinator: joined.coordinator(),
+      coordinator: joined.coordinator,
+      logger: joined.logger,
       fellows: joined.fellows,
       table,
       name,
@@ -65,6 +66,10 @@ export async function joinTables(options: SiteOptions, parts: WorkerParts): Prom
       isPrivate: options.private,
       epsilon: joined.epsilon,
       onNote: note,
+      onReceipt: (work) => {
+        joined.recorder?.hear(work)
+        parts.say({ event: 'work', work })
+      },
       onBusy: (isBusy) => joined.recorder?.setBusy(isBusy),
       onDoubt: (place) => tellNote(output, place, { isDoubt: true }),
       signer: { publicKey: publicKeyOf(joined.agent.id), sign: joined.agent.security.sign },

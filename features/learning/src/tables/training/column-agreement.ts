@@ -3,7 +3,10 @@
 
 import { caseless, respellings, shown, unusable } from '@myelin/tables'
 import type { TablePlan } from './fit-plan.ts'
-import type { KnownSite, SiteRoster } from './site-roster.ts'
+import { type KnownSite, liarsIn, type SiteRoster } from './site-roster.ts'
+
+/** The names of each site's columns. */
+type Tables = ReadonlyMap<KnownSite, readonly string[]>
 
 export interface Agreement {
   /** The inputs, and then the target. */
@@ -13,16 +16,16 @@ export interface Agreement {
 }
 
 /** A column that one site lacks may be a misspelt one, so it is not left out in silence. */
-export function agreeOnColumns(given: TablePlan, roster: SiteRoster, liars: number): Agreement {
-  const { sites } = roster
-  const counts = countColumns(sites, liars)
+export function agreeOnColumns(given: TablePlan, tables: Tables, roster: SiteRoster): Agreement {
+  const liars = liarsIn(given)
+  const counts = countColumns(tables, liars)
   const plan = respelt(given, [...counts.keys()])
   const { target, ignore } = plan
   const common = [...counts].filter(([, count]) => count > liars).map(([name]) => name)
   const inputs = common.filter((name) => ![target, '', ...ignore].includes(name)).sort()
   if (inputs.length === 0) throw unusable(`there is no column besides ${shown(target)}`)
-  for (const site of sites) {
-    const lacking = lackingAt(site, [target, ...inputs], [...counts.keys()])
+  for (const [site, columns] of tables) {
+    const lacking = lackingAt(columns, [target, ...inputs], [...counts.keys()])
     if (lacking === undefined) continue
     const mend = lacking === target ? 'rename it there' : 'rename it there, or start with --ignore'
     roster.exclude(site, `has no column ${shown(lacking)}; ${mend}`, unusable)
@@ -31,9 +34,9 @@ export function agreeOnColumns(given: TablePlan, roster: SiteRoster, liars: numb
 }
 
 /** How many sites have each column. It has the spelling of most sites. */
-function countColumns(sites: readonly KnownSite[], liars: number): Map<string, number> {
-  const all = sites.flatMap((site) =>
-    [...new Set(site.presence.columns)].map((name) => ({ site, name })),
+function countColumns(tables: Tables, liars: number): Map<string, number> {
+  const all = [...tables].flatMap(([site, columns]) =>
+    [...new Set(columns)].map((name) => ({ site, name })),
   )
   const counts = new Map<string, number>()
   for (const group of Map.groupBy(all, ({ name }) => caseless(name)).values()) {
@@ -64,8 +67,8 @@ function respelt(plan: TablePlan, columns: readonly string[]): TablePlan {
 }
 
 /** The first of `names` for which a site has no column, or several. */
-function lackingAt({ presence }: KnownSite, names: readonly string[], all: readonly string[]) {
-  const [own, known] = [new Set(presence.columns), new Set(all)]
+function lackingAt(columns: readonly string[], names: readonly string[], all: readonly string[]) {
+  const [own, known] = [new Set(columns), new Set(all)]
   const others = Map.groupBy(
     own.values().filter((name) => !known.has(name)),
     caseless,

@@ -1,10 +1,10 @@
-// The messages of a training on tables: `coordination` requests with these actions. Both sides check all
-// that they get.
+// The tasks of a training on tables, and their answers. Both sides check all that they get.
 
-import { hexEncode, ownVersion, utf8Decode, utf8Encode } from '@myelin/base'
+import { concatBytes, hexEncode, ownVersion, utf8Decode, utf8Encode } from '@myelin/base'
 import { whole } from '@myelin/base/check'
 import { sha256 } from '@myelin/crypto'
 import { Refusal } from '@myelin/fabric'
+import { tableMark } from '../../coordination/work.ts'
 import type { PrivateTask, SealedShares } from '../../secure-aggregation/messages.ts'
 import { classesMax, columnsMax, inputsMax, partsMax, vectorLengthMax } from '../limits.ts'
 import { type Question, questionKinds, type Setup, SiteError } from '../questions.ts'
@@ -12,33 +12,27 @@ import { inputCount, outputCount, type TableSchema } from '../schema.ts'
 import type { Quality, SiteReport } from '../table-report.ts'
 import { fieldsOf, parseJson, readSchema, texts } from '../use/stored-schema.ts'
 
-export const actions = {
-  /** From a site, each second: a `Presence`. */
-  here: 'table-here',
+export const taskKinds = {
+  /** The answer has the `columns` of the table. */
+  columns: 'table-columns',
   setup: 'table-setup',
   /** A question without masks. */
   sum: 'table-sum',
   /** The chosen model before its last fit. The answer is a `SiteReport`, if that may leave the site. */
   measure: 'table-measure',
-  /** Has `model`, the file of the model in base 64, or the `reason` why there is none. */
-  end: 'table-end',
+  /** Its body is the file of the model. */
+  model: 'table-model',
 } as const
 
-/** Changes with the questions. Version 1 is that of Myelin 0.2.0, which sessions refuse. */
-export const protocolVersion = 2
+/** Changes with the questions. */
+export const protocolVersion = 3
 
+/** What a site says when it registers. */
 export interface Presence {
   readonly version: number
   readonly name: string
-  readonly columns: readonly string[]
   /** Differs with each start of the site. */
   readonly run: string
-  /** Grows while the site works. */
-  readonly pulse: number
-  /** The share of its table that it has read, while it reads. */
-  readonly progress?: number | undefined
-  /** Why it leaves. */
-  readonly fault?: string | undefined
 }
 
 export type Task = Omit<PrivateTask, keyof SealedShares>
@@ -58,7 +52,8 @@ export function otherVersion(site: unknown, coordinator: unknown): string {
 }
 
 function releaseOf(protocol: unknown): string {
-  return protocol === protocolVersion ? ownVersion() : `later than ${ownVersion()}`
+  if (protocol === protocolVersion) return ownVersion()
+  return `${Number(protocol) > protocolVersion ? 'later' : 'earlier'} than ${ownVersion()}`
 }
 
 export function encodeSetup(setup: Setup): Uint8Array {
@@ -140,20 +135,21 @@ export function setupOf(body: Uint8Array): Setup {
   return { id, seed, columns, categorical, hasBudget: hasBudget === true, ...robust, ...layout }
 }
 
-export function presenceOf(body: Uint8Array): Presence {
-  const { name, columns, run, pulse, progress, fault, version } = fieldsIn(body)
-  if (typeof name !== 'string' || typeof run !== 'string' || typeof pulse !== 'number')
-    throw new Refusal('the message is malformed')
-  if (!isNames(columns)) throw new Refusal(`a table can have up to ${columnsMax} columns`)
-  return {
-    version: whole(1, 2 ** 16).accepts(version) ? version : 1,
-    name: name.slice(0, 64),
-    columns,
-    run,
-    pulse,
-    progress: isShare(progress) ? progress : undefined,
-    fault: typeof fault === 'string' ? fault.slice(0, 500) : undefined,
-  }
+export function encodePresence(presence: Presence): Uint8Array {
+  return concatBytes(tableMark, encodeJson({ ...presence, name: presence.name.slice(0, 64) }))
+}
+
+export function presenceOf(metadata: Uint8Array): Presence | undefined {
+  const { name, run, version } = fieldsIn(metadata.subarray(tableMark.length))
+  const isUsable = typeof name === 'string' && typeof run === 'string'
+  return isUsable && whole(1, 2 ** 16).accepts(version)
+    ? { version, name: name.slice(0, 64), run }
+    : undefined
+}
+
+export function columnsOf(body: Uint8Array): readonly string[] | undefined {
+  const { columns } = fieldsIn(body)
+  return isNames(columns) ? columns : undefined
 }
 
 /** Keeps only figures that can be shown. */

@@ -1,40 +1,31 @@
-// The sites of a training as the coordinator sees them. Each has rows that no other has, so every sum needs
-// all of them. A site that stays away ends the training with an error, unless the user lets fewer go on.
-// With a robust rule, a question is not repeated for a site that fails it, and that site waits for the next round.
+// The sites of a training as the coordinator sees them: who takes part, and who is waited for. Each has rows that no
+// other has, so a site that stays away ends the training with an error, unless the user lets fewer go on.
 
-import { type Clock, describeError, hexEncode, type Random, type Result } from '@myelin/base'
-import { type Agent, FabricError, type Received, Refusal, refuseDispatcher } from '@myelin/fabric'
+import { type Clock, emptyBytes, type Logger } from '@myelin/base'
+import { type Agent, type Coordinator, type CoordinatorEvent, Refusal } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import { shown } from '@myelin/tables'
-import type { Coordination } from '@myelin/wire'
+import type { StatusUpdate } from '@myelin/wire'
+import type { TaskQuestion } from '../../coordination/questions.ts'
+import { Workers } from '../../coordination/workers.ts'
 import { LearningError } from '../../errors.ts'
 import type { ModelEvent } from '../../own-model/model-events.ts'
+import { groupCount } from '../../robust/groups.ts'
+import type { RobustRule } from '../../robust/rules.ts'
 import { liarsAmong } from '../../rounds/average.ts'
 import { type OnTurn, turnEnd } from '../../rounds/events.ts'
 import { gather } from '../../rounds/gather.ts'
 import { type Member, Roster } from '../../rounds/roster.ts'
-import { aggregationOf, collectSum } from '../../secure-aggregation/collect-sum.ts'
-import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
-import { aggregationActions, taskMessage } from '../../secure-aggregation/messages.ts'
-import { type Question, type Setup, widthOf } from '../questions.ts'
-import {
-  actions,
-  digestOf,
-  encodeSetup,
-  numbersOf,
-  type Presence,
-  presenceOf,
-  type Task,
-  taskOf,
-} from './protocol.ts'
+import { otherVersion, type Presence, presenceOf, protocolVersion } from './protocol.ts'
 
 export interface RosterParts {
   readonly agent: Agent
   readonly clock: Clock
-  readonly random: Random
+  readonly logger: Logger
   readonly signal: AbortSignal
   readonly wanted: number
   readonly isPrivate: boolean
-  readonly isRobust: boolean
+  readonly rule?: RobustRule | undefined
   readonly onNote: (note: string) => void
   /** How long a site may be away, or work without progress. */
   readonly patienceMs: number
@@ -44,49 +35,62 @@ export interface RosterParts {
 
 export interface KnownSite extends Member {
   presence: Presence
-  /** Negative from a failed question until it is heard again. */
-  heardMs: number
-  movedMs: number
+  /** Set from a question without an answer until it is heard again. */
+  isSilent?: boolean
+  /** Whether it has reported progress with its present task. */
+  isBusy?: boolean
+  /** Whether its progress still gives it more time for that task. */
+  mayGoOn?: () => boolean
+  /** Why it has left. */
+  fault?: string | undefined
   /** The digest of the setup that it has. */
   setup?: string | undefined
   /** Its answer to that, which changes with its rows. */
   mark?: string
 }
 
-interface Vectors {
-  readonly vectors: readonly Float64Array[]
-  /** Those that are in them. */
-  readonly sites: readonly KnownSite[]
-}
-
-/** With a robust rule, the last sites may take so many times as long as the others. */
-const lateFactor = 10
-const attemptsMax = 4
-const requestMsMax = 7 * 24 * 3_600_000
+const faultLengthMax = 500
 
 export class SiteRoster implements Disposable {
   readonly #parts: RosterParts
   readonly #roster: Roster<KnownSite>
-  readonly #handler: Disposable
+  readonly #workers: Workers
   readonly #failure = new AbortController()
   readonly #signal: AbortSignal
-  #setup: { readonly body: Uint8Array; readonly digest: string } | undefined
-  /** Why the last attempt has failed. */
-  #trouble = ''
   #sitesMin = Infinity
-  /** The longest time that a question has taken, without the last sites. */
-  #slowestMs = 0
 
   constructor(parts: RosterParts) {
     this.#parts = parts
     this.#roster = new Roster(parts.wanted)
     this.#signal = AbortSignal.any([parts.signal, this.#failure.signal])
-    this.#handler = parts.agent.handle('coordination', (message) => this.#hear(message))
+    this.#workers = new Workers(
+      { ...parts, signal: this.#signal },
+      {
+        isOnTables: true,
+        mayRegister: (agent, metadata) => this.#admit(agent, metadata) ?? true,
+        answer: (agent, { action }) => void this.#hear(agent, action),
+        onEvent: (event) => this.#pass(event),
+        onStatus: (agent, status) => this.#takeStatus(agent, status),
+      },
+    )
+  }
+
+  get coordinator(): Coordinator {
+    return this.#workers.coordinator
   }
 
   /** Sorted by name, so that sums have the same rounding in each run. */
   get sites(): readonly KnownSite[] {
     return this.#roster.present.toSorted((a, b) => (a.presence.name < b.presence.name ? -1 : 1))
+  }
+
+  /** How many sites a question can do without. */
+  get spare(): number {
+    const { length } = this.sites
+    return Math.max(
+      0,
+      Math.min(liarsIn({ ...this.#parts, sites: length }), length - this.#sitesMin),
+    )
   }
 
   /** From now on, so many sites are enough. */
@@ -109,6 +113,8 @@ export class SiteRoster implements Disposable {
     if (this.sites.length <= this.#sitesMin) throw errorOf(`${nameOf(site)} ${reason}`)
     site.absence = { kind: 'stopped', reason }
     this.#roster.refuse(site.agent, reason)
+    // It learns why with its next request.
+    this.coordinator.notify(site.agent, { action: 'no-task', body: emptyBytes })
     this.#parts.onTurn?.({ worker: site.agent, is: 'left out', reason })
     this.#parts.onNote(`${nameOf(site)} is left out: it ${reason}`)
   }
@@ -116,235 +122,133 @@ export class SiteRoster implements Disposable {
   /** Takes back the sites that have failed a question, if they were heard since. */
   readmit(): void {
     for (const site of this.#roster.members)
-      if (site.absence?.kind === 'late' && site.heardMs >= 0) site.absence = undefined
+      if (site.absence?.kind === 'late' && this.#isHere(site)) site.absence = undefined
   }
 
-  /** Each site gets it before its next question. */
-  setUp(setup: Setup): void {
-    const body = encodeSetup(setup)
-    this.#setup = { body, digest: digestOf(body) }
-  }
-
-  /**
-   * Resolves with the vector of each site, or with their masked sum alone. `pay` is called before each attempt, since
-   * one that fails may have revealed its sum.
-   */
-  async vectors(question: Question, length: number, pay?: () => Promise<void>): Promise<Vectors> {
-    const task = taskOf(question, this.#setup?.digest ?? '')
-    return await this.#insist(async (sites) => {
-      await pay?.()
-      return await (this.#parts.isPrivate
-        ? this.#maskedSum(sites, task, length, widthOf(question))
-        : this.#plainVectors(sites, task, length))
-    })
-  }
-
-  measure(model: Question): Promise<ReadonlyMap<KnownSite, Uint8Array>> {
-    const body = plainBody(taskOf(model, this.#setup?.digest ?? ''))
-    return this.#insist((sites) => this.#askAll(sites, actions.measure, body))
-  }
-
-  /** Resolves with the sites that could not be told. */
-  async end(ending: Uint8Array): Promise<readonly KnownSite[]> {
-    this.readmit()
-    const { sites } = this
-    const message = { action: actions.end, body: ending }
-    const told = await Promise.allSettled(
-      sites.map(({ agent }) =>
-        this.#parts.agent.request(agent, 'coordination', message, { stallMs: 5_000 }),
-      ),
-    )
-    return sites.filter((_, at) => told[at]?.status === 'rejected')
-  }
-
-  [Symbol.dispose](): void {
-    this.#handler[Symbol.dispose]()
-  }
-
-  #hear({ from, payload }: Received<Coordination>): Coordination {
-    const { clock, wanted, tell } = this.#parts
-    if (payload.action !== actions.here)
-      throw new Refusal('this training is on tables; join it with --data TABLE.csv')
-    const [known, refusal] = [this.#roster.find(from), this.#roster.refusals.get(from)]
-    if (known === undefined) refuseDispatcher(this.#parts.agent, from)
-    if (refusal !== undefined) throw new Refusal(`this site is left out: it ${refusal}`)
-    const told = presenceOf(payload.body)
-    // Sites are named after their files by default, and those often have the same name.
-    const isTaken = this.sites.some((other) => other.presence.name === told.name)
-    const name = known?.presence.name ?? (isTaken ? `${told.name}-${from.slice(-6)}` : told.name)
-    const presence = { ...told, name }
-    const nowMs = clock.monotonicMs()
-    if (known === undefined && this.sites.length >= wanted)
-      throw new Refusal(`this training has its ${wanted} sites already`)
-    const site: KnownSite = known ?? { agent: from, presence, heardMs: nowMs, movedMs: nowMs }
-    if (presence.run !== site.presence.run) Object.assign(site, { setup: undefined })
-    if (presence.pulse !== site.presence.pulse) site.movedMs = nowMs
-    Object.assign(site, { presence, heardMs: nowMs })
-    if (site.absence?.kind !== 'late') this.#roster.admit(site, (one) => one.absence !== undefined)
-    const { fault, progress } = presence
-    // If enough others stay, it is left out when it has been away for long enough.
-    const faulty = this.#roster.members.filter((one) => one.presence.fault !== undefined).length
-    const isNeeded = this.#parts.isRobust
-      ? faulty > Math.max(liarsAmong(wanted), wanted - this.#sitesMin)
-      : this.sites.length <= this.#sitesMin
-    if (fault !== undefined && isNeeded)
-      this.#failure.abort(failed(`${nameOf(site)} has left: ${fault}`, 'site_left'))
-    const status =
-      progress === undefined ? { state: 'idle' as const } : { state: 'busy' as const, progress }
-    tell({ kind: 'status', worker: from, status })
-    return { action: actions.here, body: new Uint8Array() }
-  }
-
-  async #insist<Value>(
-    attempt: (sites: readonly KnownSite[]) => Promise<Value | undefined>,
-  ): Promise<Value> {
-    for (let count = 1; count <= attemptsMax; count += 1) {
-      const { body, digest } = this.#setup!
-      const { sites } = this
-      const runs = new Map(sites.map((site) => [site, site.presence.run]))
-      const unready = sites.filter(({ setup }) => setup !== digest)
-      const marks = await this.#askAll(unready, actions.setup, body)
-      for (const [site, mark] of marks ?? []) {
-        site.mark = hexEncode(mark.subarray(0, 16))
-        if (runs.get(site) === site.presence.run) site.setup = digest
-      }
-      const value = marks && (await attempt(sites.filter(({ absence }) => absence === undefined)))
-      if (value !== undefined) return value
-      await this.#awaitSites()
-    }
-    throw failed(`${attemptsMax} attempts have failed (${this.#trouble})`)
-  }
-
-  /** Waits until each site has been heard again. */
-  async #awaitSites(): Promise<void> {
+  /** Waits until each site is there again. */
+  async awaitSites(): Promise<void> {
     const { clock, patienceMs, wanted, tell } = this.#parts
     const sinceMs = clock.monotonicMs()
     this.readmit()
-    const count = () => this.sites.filter(({ heardMs }) => heardMs > sinceMs).length
-    const isOver = (heard: number) => {
-      const lastMs = Math.min(sinceMs, clock.monotonicMs() - patienceMs)
-      const lost = this.sites.filter(({ heardMs }) => heardMs <= lastMs)
+    const away = () => this.sites.filter((site) => !this.#isHere(site))
+    const count = () => this.sites.length - away().length
+    const isOver = () => {
+      const lost = away()
+      if (lost.length === 0 || clock.monotonicMs() - sinceMs < patienceMs) return lost.length === 0
       const reason = `has been away for ${patienceMs / 1000} s`
-      if (lost.length > 0 && this.sites.length - lost.length < this.#sitesMin)
-        throw failed(`${lost.map(nameOf).join(', ')} ${reason}`)
+      if (count() < this.#sitesMin) throw failed(`${lost.map(nameOf).join(', ')} ${reason}`)
       for (const site of lost) site.absence = { kind: 'left', reason }
-      return heard === this.sites.length
+      return true
     }
     // The user hears only of a longer wait.
     const signal = this.#signal
-    const heard = await gather({ clock, signal }, { count, wanted, isOver, waitMs: 2_000 })
-    if (!isOver(heard)) await gather({ clock, signal, tell }, { count, wanted, isOver })
+    await gather({ clock, signal }, { count, wanted, isOver, waitMs: 2_000 })
+    if (!isOver()) await gather({ clock, signal, tell }, { count, wanted, isOver })
   }
 
-  async #plainVectors(sites: readonly KnownSite[], task: Task, length: number) {
-    const answers = await this.#askAll(sites, actions.sum, plainBody(task))
-    const usable = new Map<KnownSite, Float64Array>()
-    for (const [site, body] of answers ?? []) {
-      const numbers = numbersOf(body)
-      if (numbers?.length === length) usable.set(site, numbers)
-      else this.exclude(site, 'has sent unusable numbers')
-    }
-    return answers && { vectors: [...usable.values()], sites: [...usable.keys()] }
-  }
-
-  /** Resolves with undefined if the question has to be repeated. */
-  async #askAll(sites: readonly KnownSite[], action: string, body: Uint8Array) {
-    const { clock, isRobust, onNote } = this.#parts
-    const { length } = this.sites
-    const spare = isRobust ? Math.max(0, Math.min(liarsAmong(length), length - this.#sitesMin)) : 0
-    const [askedMs, open] = [clock.monotonicMs(), new Set(sites)]
-    // A liar could report progress without end.
-    const graceMs = () => (open.size > spare ? Infinity : lateFactor * this.#slowestMs)
-    const ask = async (site: KnownSite) => {
-      const answer = await this.#ask(site, action, body, graceMs)
-      if (answer === undefined) return []
-      if (open.size > spare)
-        this.#slowestMs = Math.max(this.#slowestMs, clock.monotonicMs() - askedMs)
-      open.delete(site)
-      return [[site, answer] as const]
-    }
-    const answers = new Map((await Promise.all(sites.map(ask))).flat())
-    if (open.size > spare) return undefined
-    if (open.size > 0) onNote(`this round goes on without ${this.#trouble}`)
-    for (const site of open)
-      Object.assign(site, { absence: { kind: 'late', reason: 'gave no answer' }, heardMs: -1 })
-    return answers
-  }
-
-  async #maskedSum(sites: readonly KnownSite[], task: Task, length: number, width: number) {
-    let isWhole = true
-    const summed: Result<{ readonly sum: Uint32Array }, string> = await collectSum(
-      aggregationOf(task, this.#parts.random, { round: 0, length, width }),
-      sites.map(({ agent }) => agent),
-      {
-        taskFor: () => task,
-        // Without one site, the others keep their masks: the difference to a later sum would be its vector.
-        ask: async (member, { step, body, take }) => {
-          const site = this.#roster.find(member)!
-          const answer = isWhole ? await this.#ask(site, aggregationActions[step], body) : undefined
-          const taken = answer && take(answer)
-          if (taken?.ok === false) this.#trouble = `${nameOf(site)}: ${taken.fault}`
-          isWhole &&= taken?.ok === true
-          return taken?.ok === true
-        },
-      },
-    )
-    if (isWhole && !summed.ok) this.#trouble = summed.fault
-    if (!isWhole || !summed.ok) return undefined
-    return { vectors: [fromFixedPoint(summed.value.sum, width)], sites }
-  }
-
-  /** Resolves with undefined if the site gives no answer. */
-  async #ask(
+  /** Resolves to why the site has given no answer, if it has not. */
+  async ask(
     site: KnownSite,
-    action: string,
-    body: Uint8Array,
-    graceMs = () => Infinity,
-  ): Promise<Uint8Array | undefined> {
-    const { agent, clock, patienceMs, onTurn } = this.#parts
-    const askedMs = clock.monotonicMs()
-    const stop = new AbortController()
-    const abort = () => stop.abort(new Error('it makes no progress'))
-    const look = () => {
-      const movedMs = Math.min(site.movedMs, askedMs + graceMs())
-      if (clock.monotonicMs() - Math.max(askedMs, movedMs) > patienceMs) abort()
-      else timer = clock.setTimer(1_000, look)
-    }
-    let timer = clock.setTimer(1_000, look)
-    this.#signal.throwIfAborted()
-    this.#signal.addEventListener('abort', abort)
-    onTurn?.({ worker: site.agent, is: 'computing' })
-    try {
-      const options = { signal: stop.signal, timeoutMs: requestMsMax }
-      const answer = await agent.request(site.agent, 'coordination', { action, body }, options)
-      const given = (answer.payload as Partial<Coordination> | undefined)?.body
-      if (given instanceof Uint8Array) {
-        onTurn?.(turnEnd(site.agent))
-        return given
-      }
-      this.#trouble = `${nameOf(site)} answers with something else`
-    } catch (error) {
-      this.#signal.throwIfAborted()
-      if (error instanceof FabricError && error.code === 'FABRIC_HANDLER_REFUSED')
-        site.setup = undefined
-      this.#trouble = `${nameOf(site)}: ${describeError(error)}`
-    } finally {
-      timer.cancel()
-      this.#signal.removeEventListener('abort', abort)
-    }
-    onTurn?.(turnEnd(site.agent, 'gave no answer'))
+    question: Pick<TaskQuestion, 'take' | 'task'>,
+    mayGoOn = () => true,
+  ): Promise<string | undefined> {
+    const { patienceMs: waitMs, onTurn, tell } = this.#parts
+    const { agent: worker } = site
+    site.mayGoOn = mayGoOn
+    onTurn?.({ worker, is: 'computing' })
+    const times = { waitMs, awayMs: 0, limitMs: Infinity }
+    const failure = await this.#workers.questions.ask(worker, { ...question, ...times })
+    onTurn?.(turnEnd(worker, failure && 'gave no answer'))
+    if (site.isBusy) tell({ kind: 'status', worker, status: { state: 'idle' } })
+    site.isBusy = false
+    if (failure !== undefined) site.isSilent = true
+    return failure && `${nameOf(site)} ${failure.reason}`
+  }
+
+  [Symbol.dispose](): void {
+    this.#workers[Symbol.dispose]()
+  }
+
+  #isHere({ agent, isSilent }: KnownSite): boolean {
+    return this.coordinator.has(agent) && isSilent !== true
+  }
+
+  /** Returns why the site is refused, if it is. */
+  #admit(agent: AgentId, metadata: Uint8Array): string | undefined {
+    const { wanted } = this.#parts
+    const [known, refusal] = [this.#roster.find(agent), this.#roster.refusals.get(agent)]
+    const given = presenceOf(metadata)
+    if (refusal !== undefined) return `this site is left out: it ${refusal}`
+    if (given === undefined) return 'its registration is malformed'
+    if (known === undefined && this.sites.length >= wanted)
+      return `this training has its ${wanted} sites already`
+    // Sites are named after their files by default, and those often have the same name.
+    const isTaken = this.sites.some((other) => other.presence.name === given.name)
+    const name = known?.presence.name ?? (isTaken ? `${given.name}-${agent.slice(-6)}` : given.name)
+    const site: KnownSite = known ?? { agent, presence: given }
+    if (given.run !== site.presence.run) Object.assign(site, { setup: undefined, fault: undefined })
+    site.presence = { ...given, name }
+    this.#welcome(site)
     return undefined
+  }
+
+  #welcome(site: KnownSite): void {
+    site.isSilent = false
+    if (site.absence?.kind !== 'late') this.#roster.admit(site, (one) => one.absence !== undefined)
+  }
+
+  #hear(agent: AgentId, action: string): void {
+    const [site, refusal] = [this.#roster.find(agent), this.#roster.refusals.get(agent)]
+    // With this, a site of protocol 2 announces itself.
+    if (action === 'table-here') throw new Refusal(`this site ${otherVersion(2, protocolVersion)}`)
+    if (refusal !== undefined)
+      throw new Refusal(`this site is left out: it ${refusal}`, { reason: 'worker_not_accepted' })
+    if (site !== undefined && this.coordinator.has(agent)) this.#welcome(site)
+  }
+
+  /** A round has hundreds of tasks, and the user hears of none. */
+  #pass(event: CoordinatorEvent): void {
+    if (event.kind === 'worker-registered' || event.kind === 'worker-lost') this.#parts.tell(event)
+  }
+
+  #takeStatus(agent: AgentId, { state, progress, detail = '' }: StatusUpdate): void {
+    const { questions } = this.#workers
+    const { wanted, rule, tell } = this.#parts
+    const site = this.#roster.find(agent)
+    if (site === undefined || site.absence?.kind === 'stopped') return
+    if (state !== 'failed') {
+      if (site.mayGoOn?.() === true) questions.advanced(agent)
+      site.isBusy ||= progress !== undefined
+      if (progress !== undefined)
+        tell({ kind: 'status', worker: agent, status: { state, progress } })
+      return
+    }
+    site.fault = detail.slice(0, faultLengthMax)
+    // If enough others stay, it is left out when it has been away for long enough.
+    const faulty = this.#roster.members.filter(({ fault }) => fault !== undefined).length
+    const isNeeded =
+      rule === undefined
+        ? this.sites.length <= this.#sitesMin
+        : faulty > Math.max(liarsIn({ ...this.#parts, sites: wanted }), wanted - this.#sitesMin)
+    if (isNeeded)
+      this.#failure.abort(failed(`${nameOf(site)} has left: ${site.fault}`, 'site_left'))
+    else questions.drop(agent, `has left: ${site.fault}`)
   }
 }
 
-function plainBody(task: Task): Uint8Array {
-  return taskMessage.encode({ ...task, members: [], sealed: [] })
+/** How many of the sites may lie. With masks, each can spoil the sum of its group. */
+export function liarsIn(
+  plan: Pick<RosterParts, 'isPrivate' | 'rule'> & { readonly sites: number },
+): number {
+  const { rule, isPrivate, sites } = plan
+  return rule === undefined ? 0 : liarsAmong(isPrivate ? groupCount(sites) : sites)
 }
 
 export function nameOf({ presence, agent }: KnownSite): string {
   return `the site ${shown(presence.name)} (…${agent.slice(-6)})`
 }
 
-function failed(message: string, reason?: string): LearningError {
+/** An error after which the training can go on. */
+export function failed(message: string, reason?: string): LearningError {
   return new LearningError('LEARNING_SWARM_FAILED', message, { kind: 'recoverable', reason })
 }

@@ -3,18 +3,20 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
+import { emptyBytes, ok, silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
 import { publicKeyOf } from '@myelin/identity'
 import { createAgent } from '@myelin/node'
 import { eventually } from '@myelin/testkit'
-import { taskMessage } from '../../../src/secure-aggregation/messages.ts'
+import type { StatusUpdate } from '@myelin/wire'
+import { Workers } from '../../../src/coordination/workers.ts'
 import type { Question, Setup } from '../../../src/tables/questions.ts'
 import {
-  actions,
   digestOf,
   encodeJson,
   encodeSetup,
   fieldsIn,
+  taskKinds,
   taskOf,
 } from '../../../src/tables/training/protocol.ts'
 import {
@@ -34,18 +36,26 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
   const liar = await createAgent({ listen: ['/ip4/127.0.0.1/tcp/0'] })
   const agent = await createAgent({})
   const stop = new AbortController()
-  const heard: Readonly<Record<string, unknown>>[] = []
-  liar.handle('coordination', ({ payload }) => {
-    heard.push(fieldsIn(payload.body))
-    return payload
-  })
+  const heard: StatusUpdate[] = []
+  const ports = { clock: systemClock, logger: silentLogger, signal: stop.signal }
+  const { coordinator, questions } = new Workers(
+    { ...ports, agent: liar },
+    {
+      isOnTables: true,
+      mayRegister: () => true,
+      onEvent() {},
+      onStatus: (worker, status) => {
+        heard.push(status)
+        if (status.state === 'failed') questions.drop(worker, status.detail ?? '')
+      },
+    },
+  )
   const working = { steps: 0 }
   const ended = runTableWorker({
     agent,
     name: 'site',
-    clock: systemClock,
+    ...ports,
     random: systemRandom,
-    signal: stop.signal,
     isPrivate: false,
     patienceMs: 60_000,
     coordinator: await agent.join(await liar.invite({ roles: ['member'] }), { roles: ['member'] }),
@@ -59,13 +69,26 @@ async function siteWith(t: TestContext, options: Partial<TableWorkerOptions>) {
     await ended
     await Promise.all([liar.close(), agent.close()])
   })
-  await eventually(() => heard.length > 0)
-  const send = async (action: string, body: Uint8Array) =>
-    (await liar.request(agent.id, 'coordination', { action, body })).payload as { body: Uint8Array }
-  const ask = async (action: string, setup: Setup, question: Question) => {
-    await send(actions.setup, encodeSetup(setup))
-    const task = taskOf(question, digestOf(encodeSetup(setup)))
-    return await send(action, taskMessage.encode({ ...task, members: [], sealed: [] }))
+  await eventually(() => coordinator.has(agent.id))
+  const send = async (kind: string, body: Uint8Array, parameters = {}) => {
+    let answer = emptyBytes
+    const failure = await questions.ask(agent.id, {
+      task: { taskId: kind, kind, round: 0, parameters, body },
+      take: (bytes) => {
+        answer = bytes
+        return ok(bytes)
+      },
+      waitMs: 60_000,
+      awayMs: 0,
+      limitMs: 60_000,
+    })
+    assert.equal(failure, undefined, `${failure?.reason}`)
+    return { body: answer }
+  }
+  const ask = async (kind: string, setup: Setup, question: Question) => {
+    await send(taskKinds.setup, encodeSetup(setup))
+    const { weights, parameters } = taskOf(question, digestOf(encodeSetup(setup)))
+    return await send(kind, weights, parameters)
   }
   return { ask, send, ended, heard, working }
 }
@@ -78,7 +101,7 @@ test('a site that is private, or names fellows, leaves at a question without mas
 }, async (t) => {
   for (const options of [{ isPrivate: true }, { fellows: [] }]) {
     const { ask, ended } = await siteWith(t, options)
-    await assert.rejects(ask(actions.sum, setupOf(['x', 'y']), counts), /insists on secure/)
+    await assert.rejects(ask(taskKinds.sum, setupOf(['x', 'y']), counts), /insists on secure/)
     assert.match(String(await ended), /insists on secure/)
   }
 })
@@ -86,14 +109,22 @@ test('a site that is private, or names fellows, leaves at a question without mas
 test('a site with a budget does no work without noise that its coordinator could watch', {
   tags: ['slow'],
 }, async (t) => {
-  const { ask, heard, working } = await siteWith(t, { epsilon: 1, store: memoryStore() })
+  const table = madeUp('t', 40, (_, at) => ({ x: at, y: at }))
+  const reported = Promise.withResolvers<void>()
+  // It is still reading when it first reports its progress.
+  const batches: typeof table.batches = async function* (options) {
+    yield* table.batches(options)
+    await reported.promise
+  }
+  const own = { epsilon: 1, store: memoryStore(), table: { ...table, batches } }
+  const { ask, heard, working } = await siteWith(t, own)
+  void eventually(() => heard.length > 0).then(() => reported.resolve(), reported.reject)
   const { body } = await ask(
-    actions.measure,
+    taskKinds.measure,
     setupOf(['x', 'y'], { hasBudget: true, layout }),
     scores,
   )
   assert.deepEqual([fieldsIn(body), working.steps], [{}, 0])
-  await eventually(() => heard.at(-1)?.pulse === 1)
   assert.ok(heard.every(({ progress }) => progress === undefined))
 })
 
@@ -107,7 +138,7 @@ test('a site refuses a setup with more classes than a training can have', {
     schema: { ...schema, target: { kind: 'classes', name: 'y', classes } as const },
   }
   await assert.rejects(
-    ask(actions.measure, setupOf(['x', 'y'], { layout: huge }), scores),
+    ask(taskKinds.measure, setupOf(['x', 'y'], { layout: huge }), scores),
     /malformed/,
   )
 })
@@ -116,7 +147,7 @@ test('a site leaves a coordinator of another version, and tells it why', {
   tags: ['slow'],
 }, async (t) => {
   const { send, ended, heard } = await siteWith(t, {})
-  await assert.rejects(send(actions.setup, encodeJson(setupOf(['x', 'y']))))
-  for (const said of [await ended, heard.at(-1)?.fault])
+  await assert.rejects(send(taskKinds.setup, encodeJson(setupOf(['x', 'y']))))
+  for (const said of [await ended, heard.at(-1)?.detail])
     assert.match(String(said), /another version/)
 })

@@ -4,14 +4,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { emptyBytes, type Store } from '@myelin/base'
 import { memoryStore } from '@myelin/base/system'
-import { taskMessage } from '../../../src/secure-aggregation/messages.ts'
 import type { TablePlan } from '../../../src/tables/training/fit-plan.ts'
 import {
-  actions,
   bytesOfNumbers,
-  fieldsIn,
   questionOf,
   setupOf,
+  taskKinds,
 } from '../../../src/tables/training/protocol.ts'
 import {
   runTableCoordinator,
@@ -30,16 +28,14 @@ function training(names = 'ab', wishes: Partial<TablePlan> = {}, headers: string
       ...Object.fromEntries(more.map((name) => [name, at % 7])),
     }))
   const sites = new Map(Array.from(names, (name, at) => [name, siteOf(tableOf(headers[at]))]))
-  const endings: unknown[] = []
-  const line = siteLine(names, async (name, { action, body }) => {
+  const withModel: string[] = []
+  const line = siteLine(names, async (name, { kind, parameters, body }) => {
     assert.ok(line.present.has(name), 'it is away')
-    if (action === actions.setup) await sites.get(name)!.setUp(setupOf(body))
-    if (action === actions.end) endings.push(fieldsIn(body).reason ?? 'model')
-    if (action !== actions.sum) return emptyBytes
-    const task = Object(taskMessage.decode(body)).value
-    return bytesOfNumbers(
-      await sites.get(name)!.answer(questionOf(task, task.parameters.setup), alone),
-    )
+    if (kind === taskKinds.setup) await sites.get(name)!.setUp(setupOf(body))
+    if (kind === taskKinds.model) withModel.push(name)
+    if (kind !== taskKinds.sum) return emptyBytes
+    const question = questionOf({ taskId: '', parameters, weights: body }, `${parameters.setup}`)
+    return bytesOfNumbers(await sites.get(name)!.answer(question, alone))
   })
   for (const [at, columns] of headers.entries()) line.present.set(names[at]!, { columns })
   const plan = {
@@ -60,21 +56,20 @@ function training(names = 'ab', wishes: Partial<TablePlan> = {}, headers: string
         store: memoryStore(),
         gatherMs: 5000,
         ownSites: 0,
-        async keep() {},
         ...more,
       }),
     )
-  return { ...line, endings, train }
+  return { ...line, withModel, train }
 }
 
 /** Returns a store that has taken so many checkpoints before its training failed. */
 async function stoppedAfter(checkpoints: number): Promise<Store> {
-  const [store, { endings, train }] = [memoryStore(), training()]
+  const [store, { withModel, failures, train }] = [memoryStore(), training()]
   let left = checkpoints
   const put: Store['put'] = (...given) =>
     left-- > 0 ? store.put(...given) : assert.fail('no room')
   await assert.rejects(train({ store: { ...store, put } }), /no room/)
-  assert.deepEqual(endings, [])
+  assert.deepEqual([withModel, failures], [[], []])
   return store
 }
 
@@ -134,10 +129,18 @@ test(
   'sites hear of a model only after it is stored, and one that misses it is named',
   slow,
   async () => {
-    const { present, endings, notes, train } = training()
-    await assert.rejects(train({ keep: () => assert.fail('no room') }), /no room/)
-    await train({ keep: async () => void present.delete('b') })
-    assert.deepEqual(endings, ['model'])
+    const { present, withModel, notes, train } = training()
+    const storeThat = (beforeReport: () => unknown): Store => {
+      const store = memoryStore()
+      const put: Store['put'] = async (key, value) => {
+        if (key === 'report.json') beforeReport()
+        await store.put(key, value)
+      }
+      return { ...store, put }
+    }
+    await assert.rejects(train({ store: storeThat(() => assert.fail('no room')) }), /no room/)
+    await train({ store: storeThat(() => present.delete('b')) })
+    assert.deepEqual(withModel, ['a'])
     assert.match(notes.join(), /^the site "b" .* has not confirmed the model/)
   },
 )
@@ -146,14 +149,14 @@ for (const [wishes, presence, reason] of [
   [{ ignore: ['z'] }, {}, /no table has a column "z"; they have "x", "y"/],
   [{ ignore: ['x'] }, {}, /no column besides "y"/],
   [{}, { columns: ['x'] }, /"b" .* no column "y"; rename it there$/],
-  [{}, { version: 3 }, /"b" .* another version of Myelin \(later than \d/],
+  [{}, { version: 4 }, /"b" .* another version of Myelin \(later than \d/],
 ] as const)
   test(`all sites are told ${reason}`, slow, async () => {
-    const { present, endings, train } = training('ab', wishes)
+    const { present, failures, train } = training('ab', wishes)
     present.set('b', presence)
     await assert.rejects(train(), reason)
     assert.deepEqual(
-      endings.map((one) => reason.test(`${one}`)),
+      failures.map((one) => reason.test(`${one}`)),
       [true, true],
     )
   })
