@@ -35,7 +35,7 @@ const hospitals = names.map(async (name) => {
     agent,
     coordinator,
     signal: ended.signal,
-    privacy: { agent, signer: signerOf(agent), isRequired: true },
+    privacy: { signer: signerOf(agent), isRequired: true },
     onEvent: ({ kind }) => {
       if (kind === 'update-confirmed') confirmed += 1
       if (kind === 'training-ended') ended.abort()

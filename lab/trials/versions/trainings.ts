@@ -24,13 +24,8 @@ interface Training {
 }
 
 const [workers, rounds] = [4, 3]
-const privacy = { epsilon: 200, delta: 1e-5, clip: 1, noise: 0.5 }
 const trainings: Record<string, Training> = {
   digits: digits({}),
-  'digits, masks and budget': digits({
-    isPrivate: true,
-    privacy: { ...privacy, noiseBy: 'members' },
-  }),
   'digits, compression and median': digits({ compression: '8-bit', rule: 'median' }),
   'own model': ownModel({}),
   'own model, masks': ownModel({ isPrivate: true }),
@@ -75,13 +70,12 @@ async function partyOf(root: string, signal: AbortSignal) {
 
 function digits(more: Partial<SwarmPlan>): Training {
   return {
-    work: ({ learning, signer, parts }, coordinator) =>
+    work: ({ learning, parts }, coordinator) =>
       learning.runSwarmWorker({
         ...parts,
         coordinator,
-        privacy: { agent: parts.agent, signer, isRequired: false },
       }),
-    async coordinate({ learning, signer, parts }) {
+    async coordinate({ learning, parts }) {
       const { shape, rates } = learning.defaultPrivacy
       const size = { workers, rounds, examples: 600, testExamples: 100, batchSize: 60, shape }
       const plan = { ...learning.defaultPlan, ...rates, ...size, ...more }
@@ -89,7 +83,6 @@ function digits(more: Partial<SwarmPlan>): Training {
       const senders = new Set<AgentId>()
       const { accuracy, rejected } = await learning.runSwarmCoordinator({
         ...parts,
-        signer,
         plan,
         store: memoryStore(),
         test: learning.testDigits(plan),
@@ -98,8 +91,8 @@ function digits(more: Partial<SwarmPlan>): Training {
           if (event.kind === 'update-accepted') senders.add(event.worker)
         },
       })
-      // Without masks, one worker can train the shard of another.
-      if (!plan.isPrivate && senders.size < workers) return false
+      // One worker can train the shard of another.
+      if (senders.size < workers) return false
       return accuracy > 0.5 && rejected === 0 && updates.every((count) => count === workers)
     },
   }

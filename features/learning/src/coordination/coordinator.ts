@@ -38,8 +38,8 @@ export interface Training<Report, Outcome> extends RoundTask<Report>, AsyncDispo
   readonly coordinator: Coordinator
   /** Whether the workers get no last task. */
   readonly keepsWorkers?: boolean
-  /** Called when the round is stored. Undefined if the workers get no receipt. */
-  receiptOf(report: Report): ReceiptTerms | undefined
+  /** Called when the round is stored. */
+  receiptOf(report: Report): ReceiptTerms
   /** Called after the last round, before the workers are dismissed. */
   finish(): Promise<Outcome>
 }
@@ -82,8 +82,7 @@ async function lead<Report, Outcome>(
   await using training = await kind.open(store, either)
   const { coordinator } = training
   const onStored = async (report: Report) => {
-    const terms = signer && training.receiptOf(report)
-    if (terms !== undefined) await sendReceipts(coordinator, signer!, terms)
+    if (signer !== undefined) await sendReceipts(coordinator, signer, training.receiptOf(report))
   }
   try {
     await runRounds(training, { rounds, signal: either, tell: onEvent, onStored }).catch(

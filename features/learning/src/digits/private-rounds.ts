@@ -2,9 +2,9 @@
 // question at the same time, step by step. A worker that does not answer in time, or answers wrongly,
 // has dropped out, and the others go on. If too few are left, the round begins again.
 
-import { describeError, err, ok, type Random, type Result, sleep } from '@myelin/base'
+import { err, ok, type Random, type Result, sleep } from '@myelin/base'
 import type { AgentId } from '@myelin/identity'
-import type { Coordination } from '@myelin/wire'
+import type { Questions } from '../coordination/questions.ts'
 import { weightsToBytes } from '../federated.ts'
 import { changeRange } from '../limits.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
@@ -15,13 +15,8 @@ import { deadlineMs } from '../rounds/deadline.ts'
 import type { SentUpdate } from '../rounds/events.ts'
 import { gather } from '../rounds/gather.ts'
 import { Aggregation } from '../secure-aggregation/aggregation.ts'
-import { collectSum, type SumQuestion } from '../secure-aggregation/collect-sum.ts'
-import {
-  aggregationActions,
-  commonPart,
-  type PrivateTask,
-  type SealedShares,
-} from '../secure-aggregation/messages.ts'
+import { collectSum, type SumQuestion, sumTask } from '../secure-aggregation/collect-sum.ts'
+import { commonPart, type PrivateTask, type SealedShares } from '../secure-aggregation/messages.ts'
 import { meanOfSum } from '../secure-aggregation/quantise.ts'
 import { Suspects, suspectParts } from '../secure-aggregation/suspects.ts'
 import { shardRange } from '../shard.ts'
@@ -35,6 +30,11 @@ const stepMs = 20_000
 export const privateAttemptsMax: number = 2 + suspectParts
 const retryMs = 1_000
 
+interface PrivateRoundsParts extends RoundParts {
+  readonly questions: Questions
+  readonly random: Random
+}
+
 /** The mean change or gradient of a group, and what its members have sent. */
 interface GroupSum {
   readonly change: Float32Array
@@ -45,7 +45,7 @@ interface GroupSum {
 
 /** Trains rounds with secure aggregation. */
 export class PrivateRounds implements RoundTrainer {
-  readonly #parts: RoundParts & { readonly random: Random }
+  readonly #parts: PrivateRoundsParts
   readonly #suspects = new Suspects()
   /** Makes steps of gradients if the members share the noise, instead of training by themselves. */
   readonly #descent: NoisyDescent | undefined
@@ -53,7 +53,7 @@ export class PrivateRounds implements RoundTrainer {
   #hasTrained = false
   #tookMs: number | undefined
 
-  constructor(parts: RoundParts & { readonly random: Random }) {
+  constructor(parts: PrivateRoundsParts) {
     this.#parts = parts
     const { plan } = parts
     this.#descent = plan.privacy?.noiseBy === 'members' ? new NoisyDescent(plan) : undefined
@@ -143,7 +143,7 @@ export class PrivateRounds implements RoundTrainer {
   ): Promise<Result<GroupSum, string>> {
     const { terms } = aggregation
     const summed = await collectSum(aggregation, workers, {
-      ask: (...question) => this.#ask(...question),
+      ask: (worker, question) => this.#ask(worker, terms.round, question),
       taskFor: (worker) =>
         tasks(this.#parts.roster.members.findIndex(({ agent }) => agent === worker)),
       onTasks: () => {
@@ -189,27 +189,16 @@ export class PrivateRounds implements RoundTrainer {
     }
   }
 
-  async #ask(worker: AgentId, { step, body, take }: SumQuestion): Promise<boolean> {
-    const { agent, signal, tell, onTurn } = this.#parts
-    const action = aggregationActions[step]
-    const drop = (reason: string) => tell({ kind: 'member-dropped', worker, step, reason })
+  async #ask(worker: AgentId, round: number, question: SumQuestion): Promise<boolean> {
+    const { questions, roster, tell, onTurn } = this.#parts
+    const { step, take } = question
+    const waitMs = step === 'task' ? deadlineMs('digits', this.#tookMs) : stepMs
     onTurn?.({ worker, is: step === 'task' ? 'training' : 'summing' })
-    try {
-      const timeoutMs = step === 'task' ? deadlineMs('digits', this.#tookMs) : stepMs
-      const options = { signal, timeoutMs }
-      const answer = await agent.request(worker, 'coordination', { action, body }, options)
-      const { action: answered, body: given } = answer.payload as Coordination
-      const taken = answered === action ? take(given) : err('answer')
-      if (taken.ok) {
-        onTurn?.({ worker, is: 'done' })
-        return true
-      }
-      this.#parts.roster.rejected += 1
-      drop(taken.fault)
-    } catch (error) {
-      signal.throwIfAborted()
-      drop(describeError(error))
-    }
-    return false
+    const times = { waitMs, awayMs: 0, limitMs: waitMs }
+    const failure = await questions.ask(worker, { ...times, take, task: sumTask(round, question) })
+    if (failure === undefined) onTurn?.({ worker, is: 'done' })
+    else tell({ kind: 'member-dropped', worker, step, reason: failure.fault ?? failure.reason })
+    if (failure?.fault !== undefined) roster.rejected += 1
+    return failure === undefined
   }
 }

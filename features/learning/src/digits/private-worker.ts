@@ -1,33 +1,25 @@
-// The worker's side of private rounds. It answers the steps of its coordinator and of nobody else, and sends it only
-// masked updates. If the coordinator begins another aggregation, the worker gives the old one up.
+// The worker's side of private rounds: it trains within a secure aggregation, and gives only masked updates.
 
 import type { Clock, Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
-import { type Agent, type Received, Refusal } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
-import type { Coordination } from '@myelin/wire'
 import { datasetExamplesMax, networkParametersMax } from '../limits.ts'
 import { isGradientTask } from '../privacy/gradient-request.ts'
 import { hideGradient } from '../privacy/summed-gradients.ts'
 import { quorumOf } from '../quorum.ts'
 import type { ReceiptChecker } from '../receipts/receipt-checker.ts'
-import { receiptAction } from '../receipts/receipt-notice.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
-import {
-  type AgreedTask,
-  type Mask,
-  MemberSteps,
-  stepOf,
-} from '../secure-aggregation/member-steps.ts'
+import { type AgreedTask, type Mask, MemberSteps } from '../secure-aggregation/member-steps.ts'
+import type { AggregationStep } from '../secure-aggregation/messages.ts'
 import { quantise, type ValueScale } from '../secure-aggregation/quantise.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import type { ReceivedTask, ShardTrainer } from './shard-trainer.ts'
 
+/** A worker that can take part in private rounds registers with this byte. */
+export const maskingMark = 1
+
 /** What private rounds need of a worker. */
 export interface PrivateWorkerParts {
-  readonly agent: Pick<Agent, 'handle'>
-  /** Returns the coordinator for which the worker works at present. */
-  readonly coordinator: () => AgentId | undefined
   /** The other workers that this one trusts. */
   readonly fellows?: readonly AgentId[] | undefined
   readonly signer: StatementSigner
@@ -45,7 +37,6 @@ export interface PrivateWorkerParts {
 /** Takes part in private rounds until it is disposed. */
 export class PrivateWorker implements Disposable {
   readonly #parts: PrivateWorkerParts
-  readonly #handler: Disposable
   readonly #steps: MemberSteps
 
   constructor(parts: PrivateWorkerParts) {
@@ -63,25 +54,15 @@ export class PrivateWorker implements Disposable {
         examplesMax <= datasetExamplesMax,
       answer: (task, mask) => this.#train(task, mask),
     })
-    this.#handler = parts.agent.handle('coordination', (message) => this.#answer(message))
+  }
+
+  /** Throws a `Refusal` if the step cannot be trusted. */
+  answer(step: AggregationStep, body: Uint8Array, coordinator: AgentId): Promise<Uint8Array> {
+    return this.#steps.answer(step, body, coordinator)
   }
 
   [Symbol.dispose](): void {
-    this.#handler[Symbol.dispose]()
     this.#steps[Symbol.dispose]()
-  }
-
-  async #answer(message: Received<Coordination>): Promise<Coordination | undefined> {
-    const { payload, from } = message
-    const { action, body } = payload
-    if (from !== this.#parts.coordinator()) throw new Refusal('this worker has another coordinator')
-    if (action === receiptAction) {
-      this.#parts.receipts.take(payload)
-      return undefined
-    }
-    const step = stepOf(action)
-    if (step === undefined) throw new Refusal('unknown action; this worker knows private rounds')
-    return { action, body: await this.#steps.answer(step, body, from) }
   }
 
   async #train(agreed: AgreedTask, mask: Mask): Promise<Uint8Array> {

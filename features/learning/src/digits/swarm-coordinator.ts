@@ -4,20 +4,20 @@
 import { err, ok, type Random, type Result } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
-import { Coordinator } from '@myelin/fabric'
-import { publicKeyOf } from '@myelin/identity'
+import type { Coordinator, CoordinatorEvent } from '@myelin/fabric'
+import type { AgentId } from '@myelin/identity'
 import {
   type CoordinatorParts,
   runCoordinator,
   type Training,
 } from '../coordination/coordinator.ts'
+import { Workers } from '../coordination/workers.ts'
 import type { Dataset } from '../dataset.ts'
 import { checkOptions, LearningError } from '../errors.ts'
 import { evaluate } from '../evaluation.ts'
 import { finiteOr, weightsToBytes } from '../federated.ts'
 import { type Network, networkFromWeights } from '../network.ts'
-import { receiptAction, receiptMessage } from '../receipts/receipt-notice.ts'
-import { issueReceipts } from '../receipts/round-receipt.ts'
+import type { ReceiptTerms } from '../receipts/receipt-notice.ts'
 import { demandDefences } from '../rounds/defences.ts'
 import { type RoundAttempt, trafficMeter } from '../rounds/engine.ts'
 import type { OnTurn, RoundResult, SwarmEvent } from '../rounds/events.ts'
@@ -29,6 +29,7 @@ import { fitInputs } from './edges.ts'
 import { findSecondServer } from './halved-updates.ts'
 import { firstNetwork, type SwarmPlan } from './plan.ts'
 import { PrivateRounds, privateAttemptsMax } from './private-rounds.ts'
+import { maskingMark } from './private-worker.ts'
 import type { RoundTrainer, TrainedRound } from './round-trainer.ts'
 import { accountPath, type BudgetEntry, SwarmBudget, samplingOf } from './swarm-budget.ts'
 import { TaskRounds } from './task-rounds.ts'
@@ -75,6 +76,8 @@ export interface SwarmOutcome {
 }
 
 const gatherMsDefault = 15_000
+/** A shard that so many workers have lost is given up. */
+const shardAttemptsMax = 5
 
 const coordinatorRules: OptionRules<SwarmCoordinatorOptions> = {
   agent: is.object,
@@ -143,7 +146,7 @@ class SwarmTraining implements Training<Report, SwarmOutcome> {
 
   constructor(options: SwarmCoordinatorOptions) {
     this.#options = options
-    const { agent, clock, logger, plan, random, onTurn } = options
+    const { agent, clock, plan, random, onTurn } = options
     const signal = AbortSignal.any([options.signal, this.#failure.signal])
     this.#network = firstNetwork(plan)
     this.#test = fitInputs(options.test, plan.shape)
@@ -154,27 +157,34 @@ class SwarmTraining implements Training<Report, SwarmOutcome> {
     const { privacy } = plan
     this.#budget = privacy && new SwarmBudget({ ...plan, privacy }, options.store)
     const tell = (event: SwarmEvent) => this.#tell(event)
-    this.#coordinator = this.#resources.use(
-      new Coordinator({
-        agent,
-        clock,
-        logger,
-        onEvent: tell,
-        mayRegister: (worker) => !roster.refusals.has(worker),
-        beforeTask: (worker, task) => this.#trainer.releases?.(worker, task) ?? true,
-      }),
+    const { coordinator, questions } = this.#resources.use(
+      new Workers(
+        { ...options, signal },
+        {
+          attemptsMax: shardAttemptsMax,
+          mayRegister: (worker, metadata) => this.#mayRegister(worker, metadata),
+          beforeTask: (worker, task) => this.#trainer.releases?.(worker, task) ?? true,
+          onEvent: (event) => this.#pass(event),
+          onStatus: (worker, status) => tell({ kind: 'status', worker, status }),
+        },
+      ),
     )
+    this.#coordinator = coordinator
     const payRepeat = (round: number) => this.#payRepeat(round + 1)
-    const coordinator = this.#coordinator
-    const parts = { agent, coordinator, roster, clock, plan, signal, tell, payRepeat, onTurn }
+    const parts = {
+      agent,
+      coordinator,
+      questions,
+      roster,
+      clock,
+      plan,
+      signal,
+      tell,
+      payRepeat,
+      onTurn,
+    }
     if (plan.isPrivate === true && random) this.#trainer = new PrivateRounds({ ...parts, random })
     else this.#trainer = this.#resources.use(new TaskRounds({ ...parts, random }))
-    this.#resources.use(
-      agent.handle('status-update', ({ payload, from }) => {
-        if (this.#coordinator.has(from))
-          this.#tell({ kind: 'status', worker: from, status: payload })
-      }),
-    )
   }
 
   get coordinator(): Coordinator {
@@ -186,8 +196,15 @@ class SwarmTraining implements Training<Report, SwarmOutcome> {
     return this.#options.plan.hasSecondServer === true
   }
 
-  receiptOf(): undefined {
-    return undefined
+  receiptOf({ before, weights, sent }: Report): ReceiptTerms {
+    return {
+      sent,
+      round: this.done(),
+      before: sha256(weightsToBytes(before)),
+      after: sha256(weightsToBytes(weights)),
+      epsilon: this.#budget?.spent ?? Number.POSITIVE_INFINITY,
+      sampling: samplingOf(this.#options.plan),
+    }
   }
 
   async finish(): Promise<SwarmOutcome> {
@@ -196,7 +213,7 @@ class SwarmTraining implements Training<Report, SwarmOutcome> {
     return {
       accuracy,
       rounds: this.#rounds,
-      reassigned: this.#coordinator.reassigned,
+      reassigned: this.#options.plan.isPrivate ? 0 : this.#coordinator.reassigned,
       rejected: this.#roster.rejected,
       refusals: Object.fromEntries(this.#refusals),
       ...this.spent(),
@@ -302,30 +319,21 @@ class SwarmTraining implements Training<Report, SwarmOutcome> {
     return saveCheckpoint(store, plan, { weights: this.#network.weights, rounds: this.#rounds })
   }
 
-  /** Also sends a receipt for each update to the worker that it came from. */
-  async announce({ before, weights: after, updates, sent }: Report): Promise<void> {
-    const { agent, signer, logger } = this.#options
-    const round = this.done()
+  announce({ updates }: Report): void {
     this.#tell({ kind: 'round-finished', ...this.#rounds.at(-1)!, updates, ...this.spent() })
-    if (signer === undefined) return
-    const hashes = { before: sha256(weightsToBytes(before)), after: sha256(weightsToBytes(after)) }
-    const epsilon = this.#budget?.spent ?? Number.POSITIVE_INFINITY
-    const sampling = samplingOf(this.#options.plan)
-    const contributions = sent.map(({ worker, commitment }) => {
-      return { publicKey: publicKeyOf(worker), commitment }
-    })
-    const receipts = await issueReceipts(
-      signer,
-      { round, ...hashes, epsilon, sampling },
-      contributions,
-    )
-    const sending = receipts.map((receipt, at) => {
-      const message = { action: receiptAction, body: receiptMessage.encode(receipt) }
-      return agent.send(sent[at]!.worker, 'coordination', message)
-    })
-    // A worker that has left misses only its proof.
-    for (const { status } of await Promise.allSettled(sending))
-      if (status === 'rejected') logger.log('debug', 'receipt-undelivered', { round })
+  }
+
+  #mayRegister(worker: AgentId, [mark]: Uint8Array): boolean | string {
+    if (this.#options.plan.isPrivate === true && mark !== maskingMark)
+      return 'this training is private; upgrade this worker, which has to be one in TypeScript with "privacy"'
+    return !this.#roster.refusals.has(worker)
+  }
+
+  /** The steps of a masked sum are no tasks that another worker could get. */
+  #pass(event: CoordinatorEvent): void {
+    if (this.#options.plan.isPrivate !== true) this.#tell(event)
+    else if (event.kind === 'worker-lost') this.#tell({ ...event, freed: [] })
+    else if (event.kind !== 'task-assigned') this.#tell(event)
   }
 
   #tell(event: SwarmEvent): void {

@@ -4,17 +4,12 @@
 import type { Clock, Logger, Random, Store } from '@myelin/base'
 import { is, type OptionRules } from '@myelin/base/options'
 import { sha256 } from '@myelin/crypto'
-import {
-  type Agent,
-  type BackoffOptions,
-  type PeerTarget,
-  type WorkerAgent,
-  workLoop,
-} from '@myelin/fabric'
+import { type BackoffOptions, Refusal, type WorkerAgent, workLoop } from '@myelin/fabric'
 import type { AgentId } from '@myelin/identity'
 import type { NeuralUpdate, TaskAssignment } from '@myelin/wire'
 import { ErrorFeedback } from '../compression/error-feedback.ts'
 import { farewellKind } from '../coordination/farewell.ts'
+import { type Coordinators, inTurn, reportAnswer } from '../coordination/work.ts'
 import type { Dataset } from '../dataset.ts'
 import { checkOptions, demand, LearningError } from '../errors.ts'
 import { digitClasses } from '../limits.ts'
@@ -24,11 +19,12 @@ import type { PrivacyBudget } from '../privacy/ledger.ts'
 import { ReceiptChecker } from '../receipts/receipt-checker.ts'
 import type { WorkerEvent } from '../rounds/events.ts'
 import { identityOf, KeptResults } from '../rounds/kept-results.ts'
+import { stepOf } from '../secure-aggregation/member-steps.ts'
 import type { StatementSigner } from '../statement-signer.ts'
 import { TaskAccount } from '../task-account.ts'
 import { encodeSum, sumEncoding } from './noisy-updates.ts'
 import { swarmModel } from './plan.ts'
-import { PrivateWorker } from './private-worker.ts'
+import { maskingMark, PrivateWorker } from './private-worker.ts'
 import { type ReceivedTask, ShardTrainer, type ShardTrainerParts } from './shard-trainer.ts'
 import { encodeUpdate, type UpdateEncoderParts } from './update-encoder.ts'
 
@@ -36,11 +32,8 @@ import { encodeUpdate, type UpdateEncoderParts } from './update-encoder.ts'
 export interface SwarmWorkerOptions {
   /** The agent that does the work. */
   readonly agent: WorkerAgent
-  /**
-   * The agent that coordinates the training. If there are several, of which one leads, return them
-   * one after the other: the worker asks for the next one each time that it is refused.
-   */
-  readonly coordinator: PeerTarget | (() => PeerTarget)
+  /** The agent that coordinates the training, or a list of all that stand by for each other. */
+  readonly coordinator: Coordinators
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
@@ -76,8 +69,6 @@ export interface SwarmWorkerOptions {
 
 /** What a worker needs for private rounds. */
 export interface WorkerPrivacy {
-  /** Handles the requests of the coordinator. */
-  readonly agent: Pick<Agent, 'handle'>
   /** Signs the keys of the worker, so that the coordinator cannot replace them. */
   readonly signer: StatementSigner
   /** Whether the worker refuses all other rounds. */
@@ -86,7 +77,7 @@ export interface WorkerPrivacy {
 
 const swarmWorkerRules: OptionRules<SwarmWorkerOptions> = {
   agent: is.object,
-  coordinator: is.either(is.text, is.callback),
+  coordinator: is.either(is.text, is.list, is.callback),
   clock: is.object,
   random: is.object,
   logger: is.object,
@@ -129,46 +120,41 @@ async function work(
   const trainer = new ShardTrainer(options)
   const receipts = privacy && new ReceiptChecker(privacy.signer.publicKey, onEvent)
   const tellRefusal = refusalTeller(logger, signal)
-  let chosen: AgentId | undefined
-  using _private =
-    receipts &&
-    new PrivateWorker({
-      ...privacy,
-      trainer,
-      receipts,
-      clock,
-      random,
-      signal,
-      onEvent,
-      coordinator: () => chosen,
-      fellows: options.fellows,
-      onRefusal: tellRefusal,
-    })
-  const feedback = new ErrorFeedback()
+  const { fellows } = options
+  const parts = { trainer, clock, random, signal, onEvent, fellows, onRefusal: tellRefusal }
+  using member = receipts && new PrivateWorker({ ...parts, signer: privacy.signer, receipts })
   const kept = new KeptResults<TaskAnswer>(clock)
-  const connect: WorkerAgent['connect'] = async (_, how) => {
-    const target = typeof coordinator === 'string' ? coordinator : coordinator()
-    const peer = await agent.connect(target, how)
-    chosen = peer.agent
-    return peer
+  const tools = { ...options, trainer, receipts, feedback: new ErrorFeedback(), kept }
+  const logged = (error: unknown): never => {
+    if (error instanceof LearningError) tellRefusal(error.message)
+    throw error
   }
   await workLoop({
-    agent: { ...membersOf(agent), connect },
-    coordinator: '',
+    agent,
     clock,
     random,
     logger,
     signal,
-    ...(backoff === undefined ? {} : { backoff }),
+    ...inTurn(coordinator),
+    ...(backoff && { backoff }),
+    ...(member && { metadata: Uint8Array.of(maskingMark), leavesOnAbort: true }),
+    onNotice: receipts?.take,
     work: async (task, client) => {
-      if (task.kind === farewellKind) return onEvent?.({ kind: 'training-ended' })
-      const tools = { ...options, trainer, receipts, feedback, kept }
-      await sendUpdate(task, client.coordinator, tools).catch((error) => {
-        if (error instanceof LearningError) tellRefusal(error.message)
-        throw error
-      })
+      const step = stepOf(task.kind)
+      if (task.kind === farewellKind) onEvent?.({ kind: 'training-ended' })
+      else if (step === undefined || member === undefined)
+        await sendUpdate(task, client.coordinator, tools).catch(logged)
+      else
+        await reportAnswer(agent, client, () =>
+          member.answer(step, task.body, client.coordinator).catch(logged).catch(asRefusal),
+        )
     },
   })
+}
+
+/** The text of another error stays here, since it may tell something about the examples. */
+function asRefusal(error: unknown): never {
+  throw error instanceof Refusal ? error : new Refusal('see its output')
 }
 
 /** Logs why the worker refuses a task. The same task returns, so each reason is told once. */
@@ -178,11 +164,6 @@ function refusalTeller(logger: Logger, signal: AbortSignal): (reason: string) =>
     if (reason !== told && !signal.aborted) logger.log('warn', 'task-refused', { reason })
     told = reason
   }
-}
-
-/** The methods of an agent may need it as their `this`. */
-function membersOf(agent: WorkerAgent): Pick<WorkerAgent, 'request' | 'send'> {
-  return { request: agent.request.bind(agent), send: agent.send.bind(agent) }
 }
 
 /** Does one task, and sends the coordinator the new weights. */

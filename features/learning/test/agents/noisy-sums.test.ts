@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { silentLogger } from '@myelin/base'
 import { memoryStore, systemClock, systemRandom } from '@myelin/base/system'
-import type { Agent } from '@myelin/fabric'
+import type { WorkerAgent } from '@myelin/fabric'
 import { type AgentId, publicKeyOf } from '@myelin/identity'
 import {
   type BudgetEntry,
@@ -61,14 +61,15 @@ async function trained(
     const signer = { publicKey: publicKeyOf(agent.id), sign: agent.security.sign }
     const signal = at === 0 ? AbortSignal.any([stop.signal, leaving.signal]) : stop.signal
     const answering = at === 1 && spoiledAt >= 0 ? spoiling(agent, spoiledAt) : agent
-    const privacy = { agent: answering, signer, isRequired: plan.isPrivate === true }
+    const privacy = { signer, isRequired: plan.isPrivate === true }
     // Only the first worker keeps an account of its own.
     const own =
       at === 0 && Number.isFinite(epsilon)
         ? { budget: { epsilon, delta: 1e-5 }, store: memoryStore() }
         : {}
     const fellows = hasFellows ? ids : undefined
-    return () => runSwarmWorker({ agent, coordinator, signal, privacy, fellows, ...own, ...ports })
+    return () =>
+      runSwarmWorker({ agent: answering, coordinator, signal, privacy, fellows, ...own, ...ports })
   })
   const running = (await Promise.all(working)).map((work) => work().catch((error) => error))
   const events: SwarmEvent[] = []
@@ -94,15 +95,16 @@ async function trained(
 }
 
 /** Adds 2^30 to one word of each masked vector, counted from its end. */
-function spoiling(agent: Pick<Agent, 'handle'>, fromEnd: number): Pick<Agent, 'handle'> {
-  const handle = (type: string, handler: (message: unknown) => Promise<Coordination | undefined>) =>
-    agent.handle(type, async (message) => {
-      const answer = await handler(message)
-      if (answer?.action === 'aggregation-task')
-        answer.body[answer.body.length - 1 - 4 * fromEnd]! += 64
-      return answer
-    })
-  return { handle } as Pick<Agent, 'handle'>
+function spoiling(agent: WorkerAgent, fromEnd: number): WorkerAgent {
+  let kind: unknown
+  const request = async (to: string, type: 'coordination', sent: Coordination, options: object) => {
+    if (sent.action === 'report-task' && kind === 'aggregation-task')
+      sent.body[sent.body.length - 1 - 4 * fromEnd]! += 64
+    const answer = await agent.request(to, type, sent, options)
+    if (answer.type === 'task-assignment') kind = Object(answer.payload).kind
+    return answer
+  }
+  return { connect: agent.connect, send: agent.send, request } as WorkerAgent
 }
 
 for (const [what, spoiledAt] of [

@@ -46,7 +46,7 @@ export function digits(more: Partial<learning.SwarmPlan>): Training {
       if (place === plan.workers) return learning.runSecondServer({ ...parts, signer })
       return learning.runSwarmWorker({
         ...parts,
-        privacy: { agent, signer, isRequired: plan.isPrivate === true },
+        privacy: { signer, isRequired: plan.isPrivate === true },
         tamper: (update) =>
           isLiar
             ? { ...update, weights: update.weights.map((weight) => -3 * Math.sign(weight)) }

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Clock } from '@myelin/base'
+import { type Clock, silentLogger } from '@myelin/base'
+import { systemClock } from '@myelin/base/system'
+import { Coordinator } from '@myelin/fabric'
 import { signerOf, termsOf, unwrap } from '@myelin/fixtures/learning/cohort'
-import { type AgentId, AgentKeys } from '@myelin/identity'
-import { Aggregation, AggregationMember, weightsToBytes } from '@myelin/learning'
-import { SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
+import { type AgentId, AgentKeys, publicKeyOf } from '@myelin/identity'
+import { Aggregation, AggregationMember, runSwarmWorker, weightsToBytes } from '@myelin/learning'
+import { createAgent } from '@myelin/node'
+import { eventually, SeededRandom, VirtualClock, verifies } from '@myelin/testkit'
 import { PrivateWorker } from '../../src/digits/private-worker.ts'
 import type { ReceivedTask, ShardTrainer } from '../../src/digits/shard-trainer.ts'
 import { ReceiptChecker } from '../../src/receipts/receipt-checker.ts'
@@ -23,8 +26,6 @@ const clock: Clock = new VirtualClock()
 const coordinator = AgentKeys.generate(random).agent
 const weights = weightsToBytes(Float32Array.of(1, 2, 3))
 
-type Answer = { readonly body: Uint8Array }
-
 /** A worker that has shared its secrets with two others, and awaits its task. */
 async function workerBeforeTask(fellowsOf?: (others: readonly AgentId[]) => readonly AgentId[]) {
   const otherKeys = [AgentKeys.generate(random), AgentKeys.generate(random)]
@@ -33,22 +34,13 @@ async function workerBeforeTask(fellowsOf?: (others: readonly AgentId[]) => read
   const terms = { ...termsOf(3), task: commonPart({ parameters, weights }) }
   const aggregation = new Aggregation(terms)
   const keys = AgentKeys.generate(random)
-  let handler: (message: unknown) => unknown = () => {}
-  const agent = {
-    handle: (_type: string, given: typeof handler) => {
-      handler = given
-      return { [Symbol.dispose]: () => {} }
-    },
-  }
   const trained = { weights: Float32Array.of(1.5, 2, 3), examples: 10 }
   const train = async (received: ReceivedTask) => {
     shown.push(received)
     return { update: trained, before: Float32Array.of(1, 2, 3) }
   }
   const worker = new PrivateWorker({
-    agent: agent as never,
     trainer: { train } as unknown as ShardTrainer,
-    coordinator: () => coordinator,
     fellows: fellowsOf?.(otherKeys.map((other) => other.agent)),
     receipts: new ReceiptChecker(keys.publicKey),
     signer: signerOf(keys),
@@ -56,8 +48,8 @@ async function workerBeforeTask(fellowsOf?: (others: readonly AgentId[]) => read
     random,
     signal: new AbortController().signal,
   })
-  const ask = async (step: keyof typeof aggregationActions, body: Uint8Array, from = coordinator) =>
-    ((await handler({ payload: { action: aggregationActions[step], body }, from })) as Answer).body
+  const ask = (step: keyof typeof aggregationActions, body: Uint8Array, from = coordinator) =>
+    worker.answer(step, body, from)
   unwrap(aggregation.takeKeys(keys.publicKey, await ask('terms', termsMessage.encode(terms))))
   const others = otherKeys.map((other) => {
     return { other, member: new AggregationMember({ terms, random, signer: signerOf(other) }) }
@@ -93,14 +85,29 @@ test('a worker trains only the task that all members have agreed to', async () =
 test('a worker answers no other agent in the middle of an aggregation', async () => {
   const { ask, task } = await workerBeforeTask()
   const stranger = AgentKeys.generate(random).agent
-  await assert.rejects(ask('task', taskMessage.encode(task), stranger), /another coordinator/)
+  await assert.rejects(ask('task', taskMessage.encode(task), stranger), /no aggregation of yours/)
 })
 
-test('a worker begins no aggregation for a peer that is not its coordinator, and keeps the one it has', async () => {
-  const { ask, task, terms } = await workerBeforeTask()
-  const fellow = AgentKeys.generate(random).agent
-  await assert.rejects(ask('terms', termsMessage.encode(terms), fellow), /another coordinator/)
-  assert.equal((await ask('task', taskMessage.encode(task))).length, 4 * 4)
+test('a worker begins no aggregation for a peer that is not its coordinator', {
+  tags: ['slow'],
+}, async () => {
+  await using hub = await createAgent({ listen: ['/memory/private-hub'] })
+  await using agent = await createAgent({ listen: ['/memory/private-worker'] })
+  await using fellow = await createAgent({})
+  const parts = { clock: systemClock, logger: silentLogger }
+  using chief = new Coordinator({ ...parts, agent: hub })
+  await agent.join(await hub.invite({ roles: ['worker'] }), { roles: ['coordinator'] })
+  await fellow.join(await agent.invite({ roles: ['member'] }), { roles: ['member'] })
+  const stop = new AbortController()
+  const signer = { publicKey: publicKeyOf(agent.id), sign: agent.security.sign }
+  const own = { agent, random, signal: stop.signal, privacy: { signer, isRequired: true } }
+  const working = runSwarmWorker({ ...parts, ...own, coordinator: hub.id })
+  await eventually(() => chief.has(agent.id))
+  const terms = { action: aggregationActions.terms, body: termsMessage.encode(termsOf(3)) }
+  await assert.rejects(fellow.request(agent.id, 'coordination', terms), /handler/)
+  stop.abort()
+  await working
+  await eventually(() => !chief.has(agent.id))
 })
 
 test('a worker trains once in an aggregation, and only after its roster', async () => {

@@ -41,7 +41,7 @@ export const openTraining: OpenSubject = async (scene) => {
       const { agent, life } = scene
       const stop = new AbortController()
       const signer = { publicKey: publicKeyOf(agent.id), sign: agent.security.sign }
-      const privacy = { agent, signer, isRequired: true }
+      const privacy = { signer, isRequired: true }
       const parts = { agent, coordinator: ann.id, clock, random: systemRandom, logger, privacy }
       const working = runSwarmWorker({ ...parts, signal: stop.signal }).catch(() => {})
       life.defer(async () => {

@@ -90,7 +90,7 @@ async function digits(
   if (second)
     start(second, learning.runSecondServer({ ...second, coordinator, signer: signerOf(second) }))
   for (const worker of workers.slice(0, plan.workers)) {
-    const privacy = { agent: worker.agent, signer: signerOf(worker), isRequired: false }
+    const privacy = { signer: signerOf(worker), isRequired: false }
     start(
       worker,
       learning.runSwarmWorker({ ...worker, coordinator, privacy, secondServer: second?.agent.id }),

@@ -20,6 +20,8 @@ import type { Agent } from '../agent.ts'
 import { taskWaitMs } from '../limits.ts'
 import { stayInTouch } from './stay-in-touch.ts'
 
+const leaveMs = 1_000
+
 /** A worker's connection to a coordinator. */
 export interface CoordinatorClient {
   /** The agent that distributes the tasks. */
@@ -92,6 +94,8 @@ export interface WorkLoopOptions {
   readonly work: (task: TaskAssignment, client: CoordinatorClient) => Promise<void>
   readonly onNotice?: OnNotice
   readonly signal: AbortSignal
+  /** Whether the worker tells its coordinator when the signal aborts, so that no round waits for it. */
+  readonly leavesOnAbort?: boolean
   /** The pauses between attempts to reach the coordinator. */
   readonly backoff?: BackoffOptions
   /** Called after each failure, with the time since the first one. It does not count while `work` runs. */
@@ -128,6 +132,12 @@ export async function workLoop(options: WorkLoopOptions): Promise<void> {
     } catch (error) {
       if (dismissal !== undefined && !signal.aborted) await options.work(dismissal, client)
       throw error
+    } finally {
+      const leave = { action: 'leave', body: emptyBytes }
+      if (signal.aborted && options.leavesOnAbort === true)
+        agent
+          .request(client.coordinator, 'coordination', leave, { stallMs: leaveMs })
+          .catch(() => {})
     }
   }
   let failures = 0

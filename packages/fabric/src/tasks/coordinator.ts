@@ -203,6 +203,10 @@ export class Coordinator implements Disposable {
     }
     const answer = this.#options.answer?.(from, payload)
     if (answer !== undefined) return answer
+    if (payload.action === 'leave') {
+      this.#lost(from)
+      return { action: 'not-registered', body: emptyBytes }
+    }
     if (payload.action === 'still-working') return await this.#stayInTouch(from)
     if (payload.action !== 'request-task' && payload.action !== 'report-task')
       throw new Refusal('unknown action; this coordinator knows register and request-task', {

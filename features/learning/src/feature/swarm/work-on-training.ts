@@ -108,14 +108,12 @@ export async function workOnTraining(
       random: systemRandom,
       signal: parts.signal,
       privacy: {
-        agent,
         signer: { publicKey: publicKeyOf(agent.id), sign: agent.security.sign },
         isRequired: options.private || secondServer !== undefined,
       },
       budget: epsilon === undefined ? undefined : { epsilon, delta: defaultPrivacy.delta },
       store: options.home === undefined ? undefined : fileStore(options.home),
       tamper: options.reverse ? reversed : undefined,
-      backoff: { firstMs: 100, maxMs: 2_000 },
       onEvent: (work) => {
         recorder?.hear(work)
         parts.say({ event: 'work', work })
