@@ -1,15 +1,14 @@
-"""Trains a LoRA adapter at a standing site, on the conversations in its chats.json (docs/guides/consortium.md).
+"""Trains a LoRA adapter at a standing site, on the conversations in its chats.json.
 
-python train.py writes the first adapter to the folder `adapter`."""
+python train.py writes the first adapter to the folder `adapter`. See docs/guides/consortium.md."""
 
 import json
 from pathlib import Path
 
 import peft
 import torch
-from transformers import AutoModelForCausalLM, AutoTokenizer
-
 from myelin.swarm import Task, Update
+from transformers import AutoModelForCausalLM, AutoTokenizer
 
 NAME = "HuggingFaceTB/SmolLM2-135M-Instruct"
 
