@@ -1,9 +1,5 @@
 // The files of trainings in a home.
 
-/** That of a worker, that of predictions, and that of a coordinator, whose name has the digest of its plan. */
-export const accountPattern: RegExp =
-  /^(?:privacy-account|prediction-account|swarm-account-[^/]+)\.json$/
-
 /** The homes of the workers that `learn start` runs. Version 0.1 had them beside the record. */
 export const workersFolder = 'own-workers'
 

@@ -8,11 +8,11 @@ import { fileStore } from '@myelin/base/system'
 import { CliError } from '@myelin/command'
 import type { AllDuties, HealthLine, Restoring } from '@myelin/feature'
 import { lockBeside } from '@myelin/storage'
-import { readFields, saveAccount } from '../privacy/account-file.ts'
+import { accountPattern, readFields, saveAccount } from '../privacy/account-file.ts'
 import { awaitsStatement, markLaterAccounts, markRestored } from '../privacy/restored-account.ts'
 import { type RunningTraining, ShownTrainings } from './dashboard/shown-trainings.ts'
 import { readRecordIfAny, stateOf } from './learn/training-record.ts'
-import { accountPattern, progressFile, trainingFiles, workersFolder } from './names.ts'
+import { progressFile, trainingFiles, workersFolder } from './names.ts'
 
 /** Two processes would each spend the whole budget, and overwrite each other's rounds. */
 export function lockTraining(home: string | undefined): Disposable | undefined {

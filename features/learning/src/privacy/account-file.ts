@@ -6,6 +6,10 @@ import { hexEncode, type Store, utf8Decode, utf8Encode } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import { LearningError } from '../errors.ts'
 
+/** That of a worker, that of predictions, and that of a coordinator, whose name has the digest of its plan. */
+export const accountPattern: RegExp =
+  /^(?:privacy-account|prediction-account|swarm-account-[^/]+)\.json$/
+
 /** In a restored folder, it stands for all accounts that were begun after the backup. */
 export const laterAccountsKey = 'later-accounts.json'
 
@@ -60,11 +64,12 @@ export async function loadAccount<Account>(
 /** Resolves to undefined for an account that is missing, or whose hash is wrong. Only version 1 of a worker has none. */
 export async function readFields(store: Store, key: string): Promise<AccountFields | undefined> {
   const bytes = await store.get(key)
-  return (
-    bytes &&
-    decodeAccount(bytes, (fields, isWhole) =>
-      isWhole || (fields.version === 1 && 'uses' in fields) ? fields : undefined,
-    )
+  return bytes && fieldsOf(bytes)
+}
+
+export function fieldsOf(bytes: Uint8Array): AccountFields | undefined {
+  return decodeAccount(bytes, (fields, isWhole) =>
+    isWhole || (fields.version === 1 && 'uses' in fields) ? fields : undefined,
   )
 }
 

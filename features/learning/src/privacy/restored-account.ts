@@ -3,7 +3,7 @@
 // entry charges it, and drops the field.
 
 import type { Store } from '@myelin/base'
-import { laterAccountsKey, readFields, saveAccount } from './account-file.ts'
+import { fieldsOf, laterAccountsKey, readFields, saveAccount } from './account-file.ts'
 
 /** Leaves a damaged account as it is: it is refused anyway. */
 export async function markRestored(store: Store, key: string): Promise<void> {
@@ -14,6 +14,14 @@ export async function markRestored(store: Store, key: string): Promise<void> {
 /** Makes every account that the store lacks count as restored. */
 export async function markLaterAccounts(store: Store): Promise<void> {
   await saveAccount(store, laterAccountsKey, { version: 1, restored: true })
+}
+
+/** Stores the account that a cluster has. The cluster may have been restored too, so the mark of a restore stays. */
+export async function copyAccount(store: Store, key: string, bytes: Uint8Array): Promise<void> {
+  const own = (await readFields(store, key)) ?? (await readFields(store, laterAccountsKey))
+  const fields = fieldsOf(bytes)
+  if (own?.restored === undefined || fields === undefined) await store.put(key, bytes)
+  else await saveAccount(store, key, { ...fields, restored: own.restored })
 }
 
 export async function awaitsStatement(store: Store, key: string): Promise<boolean> {

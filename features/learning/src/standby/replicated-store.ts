@@ -7,6 +7,8 @@
 import { emptyBytes, type Store, utf8Encode } from '@myelin/base'
 import { LearningError } from '../errors.ts'
 import { clusterValueBytesMax } from '../limits.ts'
+import { accountPattern } from '../privacy/account-file.ts'
+import { copyAccount } from '../privacy/restored-account.ts'
 import {
   pruneReplicas,
   type ReplicaParts,
@@ -46,7 +48,7 @@ export class ReplicatedStore implements Store, Disposable {
       const name = replicaIn(found.value)
       const value = name === undefined ? found.value : await store.get(name)
       if (value === undefined) return false
-      await store.put(key, value)
+      await (accountPattern.test(key) ? copyAccount(store, key, value) : store.put(key, value))
       if (name !== undefined && this.#fence > 0) this.#replicate(key, name, value)
     }
     return true
