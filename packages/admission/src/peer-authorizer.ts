@@ -246,10 +246,8 @@ export class PeerAuthorizer {
     const { certificates, known } = this.#parts
     // Where one is required, that would only turn a lapse, which mail outlasts, into a refusal.
     if (certificates?.isRequired) return
-    const credentials = known?.get(agent)
-    const decided = credentials && certificates?.peers.judge(agent, credentials)
-    if (decided?.isValid === false && decided.refusal.reason === 'certificate_expired')
-      known?.forget(agent)
+    const finding = certificateOf(this.#parts, { agent, isPresent: false })
+    if (finding.state === 'refused' && finding.fault === 'certificate_expired') known?.forget(agent)
   }
 
   /** Call this when more is known of an agent: its record with a mesh pass, or its post-quantum key. */
