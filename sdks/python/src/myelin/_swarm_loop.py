@@ -57,6 +57,9 @@ async def joining(agent: Agent, tokens: str | Sequence[str], patience: float) ->
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
         if not coordinators:
             await attempts[0]
+        # A new worker has not waited for these, since it had joined nobody yet.
+        failed = [each[at] for at, one in enumerate(attempts) if one.done() and one.exception()]
+        attempts += [asyncio.create_task(add(token)) for token in failed]
         yield coordinators
     finally:
         for attempt in attempts:
