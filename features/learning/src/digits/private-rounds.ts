@@ -9,7 +9,7 @@ import { weightsToBytes } from '../federated.ts'
 import { changeRange } from '../limits.ts'
 import { NoisyDescent } from '../privacy/noisy-descent.ts'
 import { readNoisySum, summedValues } from '../privacy/summed-gradients.ts'
-import { areEnoughSums, groupsOf, maskedWorkersMin } from '../robust/groups.ts'
+import { areEnoughSums, groupsOf, maskedWorkersMin, sumGroups } from '../robust/groups.ts'
 import { combineRobustly } from '../robust/rules.ts'
 import { deadlineMs } from '../rounds/deadline.ts'
 import type { SentUpdate } from '../rounds/events.ts'
@@ -117,8 +117,8 @@ export class PrivateRounds implements RoundTrainer {
     })
     const startedMs = clock.monotonicMs()
     const groups = groupsOf(members, plan.rule)
-    const sums = await Promise.all(
-      groups.map((workers) => this.#aggregate(new Aggregation(terms()), tasks, workers)),
+    const sums = await sumGroups(groups, plan.rule, (workers, mayOpen) =>
+      this.#aggregate(new Aggregation(terms()), tasks, workers, mayOpen),
     )
     const updates = sums.flatMap((sum) => (sum.ok ? [sum.value] : []))
     const failed = sums.find((sum) => !sum.ok)
@@ -140,9 +140,11 @@ export class PrivateRounds implements RoundTrainer {
     aggregation: Aggregation,
     tasks: (shard: number) => Omit<PrivateTask, keyof SealedShares>,
     workers: readonly AgentId[],
+    mayOpen: () => Promise<boolean>,
   ): Promise<Result<GroupSum, string>> {
     const { terms } = aggregation
     const summed = await collectSum(aggregation, workers, {
+      mayOpen,
       ask: (worker, question) => this.#ask(worker, terms.round, question),
       taskFor: (worker) =>
         tasks(this.#parts.roster.members.findIndex(({ agent }) => agent === worker)),

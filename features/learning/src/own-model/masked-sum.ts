@@ -79,13 +79,17 @@ export class MaskedSum {
     this.#parts = parts
   }
 
-  async run(members: readonly AgentId[]): Promise<Result<CollectedSum, string>> {
+  async run(
+    members: readonly AgentId[],
+    mayOpen: () => Promise<boolean>,
+  ): Promise<Result<CollectedSum, string>> {
     const { uploads, clock, random, signal, step, digest, length, width, names } = this.#parts
     if (members.length < aggregationMembersMin) return err('members_too_few')
     const task = { taskId: 'sum', parameters: {}, weights: encodeSubject(digest, names) }
     const aggregation = aggregationOf(task, random, { round: step.task.round, length, width })
     return await collectSum(aggregation, members, {
       taskFor: () => task,
+      mayOpen,
       keyOf: (worker) => this.#keys.get(worker)!,
       ask: (worker, question) => this.#ask(worker, question),
       turns: { clock, signal },

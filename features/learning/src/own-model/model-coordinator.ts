@@ -74,7 +74,11 @@ export async function trainModel(options: TrainingOptions, model: GlobalModel): 
   return await runCoordinator(options, {
     rounds,
     end,
-    terms: { plan: lasting, shapes: [...model.tensors].map(([name, { shape }]) => [name, shape]) },
+    terms: {
+      hasOwnAggregate: options.aggregate !== undefined,
+      plan: lasting,
+      shapes: [...model.tensors].map(([name, { shape }]) => [name, shape]),
+    },
     keys: [...modelCheckpointKeys, usesKey],
     hasBudget: plan.privacy !== undefined,
     onEvent: (event) => options.onEvent?.(event),

@@ -7,6 +7,7 @@ import type { Coordination, StatusUpdate } from '@myelin/wire'
 import type { Questions } from '../coordination/questions.ts'
 import { Workers } from '../coordination/workers.ts'
 import { taskStartsMax } from '../limits.ts'
+import { sumGroups } from '../robust/groups.ts'
 import type { OnTurn, TaskParameters } from '../rounds/events.ts'
 import { type Member, Roster, updateAnswer } from '../rounds/roster.ts'
 import type { CollectedSum } from '../secure-aggregation/collect-sum.ts'
@@ -210,8 +211,12 @@ export class ModelWorkers implements AsyncDisposable {
       },
     }
     this.#uploads = uploads
+    // All workers add up their metrics in one group.
+    const rule = groups.length > 1 ? plan.rule : undefined
     try {
-      return await Promise.all(groups.map((members) => new MaskedSum(parts).run(members)))
+      return await sumGroups(groups, rule, (members, mayOpen) =>
+        new MaskedSum(parts).run(members, mayOpen),
+      )
     } finally {
       this.#uploads = undefined
       await this.#transfers.clear()

@@ -36,6 +36,31 @@ export function areEnoughSums(
   return 2 * usable > groups && (rule === undefined || usable + spoiled >= updatesMin(rule, 1))
 }
 
+/**
+ * Runs the sum of each group. None is unmasked until `mayOpen` finds enough groups ready for the round. Otherwise the round is
+ * repeated in other groups, and the difference between two sums could be the update of one worker.
+ */
+export function sumGroups<Group, Sum>(
+  groups: readonly Group[],
+  rule: RobustRule | undefined,
+  sumOf: (group: Group, mayOpen: () => Promise<boolean>) => Promise<Sum>,
+): Promise<Sum[]> {
+  const decided = Promise.withResolvers<boolean>()
+  const undecided = new Set(groups.keys())
+  let usable = 0
+  const arrive = (at: number, isReady: boolean) => {
+    if (undecided.delete(at) && isReady) usable += 1
+    if (areEnoughSums({ groups: groups.length, usable, spoiled: 0 }, rule)) decided.resolve(true)
+    else if (undecided.size === 0) decided.resolve(false)
+    return decided.promise
+  }
+  return Promise.all(
+    groups.map((group, at) =>
+      sumOf(group, () => arrive(at, true)).finally(() => void arrive(at, false)),
+    ),
+  )
+}
+
 /** How many groups so many workers form for a rule. */
 export function groupCount(workers: number): number {
   return Math.max(1, Math.floor(workers / aggregationMembersMin))

@@ -24,6 +24,7 @@ const flags = {
   compression: '--compress',
   examplesMax: '--max-rows',
   weightMax: '--max-weight',
+  sample: '--per-round',
 }
 
 /** Says what is wrong with a plan. `spare` workers are meant to be lost. */
@@ -47,6 +48,8 @@ export function conflictIn(
   const needsMean = task !== 'model' && (strategy === 'scaffold' || strategy === 'fedbuff')
   const pair = [
     [first('hasSecondServer'), first('isPrivate')],
+    // Sums of changing groups would reveal single updates.
+    [hasGroups && first('sample'), `${hiding} with ${name('rule')}`],
     [first('noiseBy'), first('rule', 'compression')],
     [needsMean && `${name('strategy')} ${strategy}`, hiding ?? first('rule', 'privacy')],
   ].find(([one, other]) => one && other)

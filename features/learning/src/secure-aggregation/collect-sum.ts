@@ -41,6 +41,8 @@ export interface SumParts {
   readonly keyOf?: (member: AgentId) => Uint8Array
   /** Called before the tasks leave. From then on, the sum may become known. */
   readonly onTasks?: () => void
+  /** Asked before the members take their masks away. With false, the sum stays unknown. */
+  readonly mayOpen?: () => Promise<boolean>
   /** Called when the memory of a vector is free. */
   readonly onAdded?: (vector: Uint8Array) => void
   /** With this, long vectors are added and unmasked over many turns of the event loop. */
@@ -77,8 +79,9 @@ export function sumTask(round: number, { step, body }: SumQuestion): TaskAssignm
 export async function collectSum(
   aggregation: Aggregation,
   workers: readonly AgentId[],
-  { ask, taskFor, onTasks, onAdded, keyOf = publicKeyOf, turns, commit = sha256 }: SumParts,
+  parts: SumParts,
 ): Promise<Result<CollectedSum, string>> {
+  const { ask, taskFor, onTasks, onAdded, keyOf = publicKeyOf, turns, commit = sha256 } = parts
   const run = <Value>(work: LongWork<Value>) => (turns ? inTurns(work, turns) : atOnce(work))
   const askAll = async (
     step: AggregationStep,
@@ -140,6 +143,7 @@ export async function collectSum(
   )
   const consents = aggregation.closeConsents()
   if (!consents.ok) return consents
+  if ((await parts.mayOpen?.()) === false) return err('members_too_few')
   await askAll(
     'consents',
     agreed,

@@ -4,7 +4,7 @@
 import { type Clock, emptyBytes, hexEncode, ok, type Random } from '@myelin/base'
 import { sha256 } from '@myelin/crypto'
 import type { TaskAssignment } from '@myelin/wire'
-import { areEnoughSums, groupsOf } from '../../robust/groups.ts'
+import { areEnoughSums, groupsOf, sumGroups } from '../../robust/groups.ts'
 import type { SentUpdate } from '../../rounds/events.ts'
 import { aggregationOf, collectSum, sumTask } from '../../secure-aggregation/collect-sum.ts'
 import { fromFixedPoint } from '../../secure-aggregation/fixed-point.ts'
@@ -171,11 +171,16 @@ export class SiteSums {
     const groups = groupsOf([...byAgent.keys()], rule)
     const pace = this.#paceOf(Math.floor(groups.length / 2) + 1)
     const missing: KnownSite[] = []
-    const sumOf = async (members: (typeof groups)[number]) => {
+    const sumOf = async (members: (typeof groups)[number], mayOpen: () => Promise<boolean>) => {
       let isWhole = true
       const aggregation = aggregationOf(task, random, { round: 0, length, width })
       const summed = await collectSum(aggregation, members, {
         taskFor: () => task,
+        mayOpen: async () => {
+          if (isWhole) pace.finished()
+          isWhole &&= await mayOpen()
+          return isWhole
+        },
         // Without one site, the others keep their masks: the difference to a later sum would be its vector.
         ask: async (member, question) => {
           if (!isWhole) return false
@@ -188,10 +193,9 @@ export class SiteSums {
         },
       })
       if (isWhole && !summed.ok) this.#trouble = summed.fault
-      if (isWhole) pace.finished()
       return isWhole ? [summed] : []
     }
-    const whole = (await Promise.all(groups.map(sumOf))).flat()
+    const whole = (await sumGroups(groups, rule, sumOf)).flat()
     const sums = whole.flatMap((summed) => (summed.ok ? [summed.value] : []))
     if (missing.length <= spare) this.#setAside(missing)
     const counts = {
