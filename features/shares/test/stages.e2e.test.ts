@@ -258,7 +258,9 @@ test(
     const statuses = [await ask(own), await ask(key), await ask(key, 'legal'), await ask('guess')]
     assert.deepEqual(statuses, [200, 200, 200, 401])
     await eventually(async () => (await say(ann, 'stage usage')).includes('bob'))
-    await all.restart()
+    await ann.kill()
+    // Python runs in the home, where this path leads elsewhere.
+    ann.start('up', '--home', '.myelin')
     await until(async () => assert.deepEqual([await ask(own), await ask(key)], [200, 200]))
     await say(ann, 'stage key cleo --revoke')
     assert.equal(await ask(key), 401)

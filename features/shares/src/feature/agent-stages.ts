@@ -1,6 +1,7 @@
 // The stages of one agent: stored ones, and those of running commands. Peers call a stage with message
 // types of its own, so it has no connections as the other shares do.
 
+import { resolve } from 'node:path'
 import { commandVariable } from '@myelin/command/python'
 import type { Carried } from '@myelin/command/surroundings'
 import { doorPath } from '@myelin/door/socket'
@@ -68,7 +69,7 @@ export class Stages {
     requireStageRoles(terms.roles)
     const launch = {
       ...terms,
-      folder: home.path,
+      folder: resolve(home.path),
       door: ownCommand ? undefined : doorPath(home.path),
       environment: {
         ...terms.environment,
