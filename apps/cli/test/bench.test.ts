@@ -228,6 +228,7 @@ test('the repository has its benches, and a part of micro runs', async () => {
     'mesh',
     'micro',
     'model',
+    'model-chat',
     'onion-floods',
     'overhead',
     'privacy',

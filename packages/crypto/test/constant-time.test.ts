@@ -118,6 +118,8 @@ const publicComparisons: Readonly<Record<string, string>> = {
   'features/jobs/src/result-proof.ts': 'digests in a signed proof',
   'packages/keystore/src/tpm/quote.ts':
     'the nonce and the registers of a quote, which travel openly',
+  'features/learning/src/coordination/work.ts': 'a constant that marks the workers on tables',
+  'features/learning/src/standby/store-claim.ts': 'the id of a cluster, from the own disk',
   'features/learning/src/digits/checkpoint.ts': 'the digest of a plan, from the own disk',
   'features/learning/src/feature/learn/coordinate-model.ts': 'two model files of the own disk',
   'features/learning/src/transfer/copies.ts': 'weights that the receiver gets anyway',
