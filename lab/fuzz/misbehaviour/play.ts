@@ -26,6 +26,7 @@ import { openScores } from './subjects/scores.ts'
 import { openShares } from './subjects/shares.ts'
 import { openSites } from './subjects/sites.ts'
 import { openStages, stageType } from './subjects/stages.ts'
+import { openStandbys } from './subjects/standbys.ts'
 import { openThreshold } from './subjects/threshold.ts'
 import { openTopics } from './subjects/topics.ts'
 import { openTraining } from './subjects/training.ts'
@@ -49,6 +50,7 @@ const openers: readonly OpenSubject[] = [
   openInference,
   ...[openAssistants, openDoor, openHttp, openTraining, openJobs, openAttested, openShares],
   openWeights,
+  openStandbys,
   openStages,
   openTopics,
   openBoundedMesh,
