@@ -1,4 +1,4 @@
-"""Masks, noise and receipts come from ``myelin learn guard``, a process of its own, so they are written once."""
+"""Masks, noise and receipts come from ``myelin learn guard``, a separate process, so they exist once."""
 
 from __future__ import annotations
 

@@ -69,8 +69,8 @@ class Training:
 
     With ``standbys=2``, ``standby_tokens`` has a token for each of two further coordinators, of which one
     takes over if this one fails. They are trainings with the same arguments, and with that token as ``join``.
-    A worker needs one of the ``tokens`` of each. The loop of a standby gives the rounds when it takes over, or
-    at the end.
+    A worker needs one of the ``tokens`` of each. The loop of a standby gives the rounds when it takes over,
+    or at the end.
 
     An error of the training is raised as :class:`MyelinError` by the loop over its rounds, or else at the end
     of the block."""
