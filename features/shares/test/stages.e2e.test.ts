@@ -250,6 +250,7 @@ test(
     const { stdout, stderr } = await attempt(ann, `${chat} --weight-memory 1GB --store`)
     assert.match(stderr, /chat API at http:\S+ for tiny, legal; your key is in \S+chat-owner.key/)
     assert.deepEqual([lastStart(ann).weight_bytes_max, await served(bob)], [1e9, ['0-29']])
+    assert.match((await ann.run('status')).stdout, /^warning .*stage\/tiny: no room for the rest/m)
     assert.match((await attempt(ann, `${chat} --layers none`)).stderr, /cannot listen on port/)
 
     const own = await say(ann, 'stage key owner')

@@ -102,7 +102,7 @@ class Chat(SplitCase):
     def test_an_answer_that_ends_at_its_limit_or_at_a_stop_sequence_has_stopped(self):
         self.start()
         text = self.text(said("hi"))
-        stopped = self.ask(said("hi"), stop=["!", text[5:8]])
+        stopped = self.ask(said("hi"), stop=["!", "", text[5:8]])
         self.assertEqual(stopped.choices[0].message.content, text[: text.index(text[5:8])])
         self.assertEqual(stopped.usage.completion_tokens, text.index(text[5:8]) + 3)
         self.whole.generation_config.eos_token_id = self.tokenizer.encode(text[0])[0]
@@ -196,6 +196,7 @@ class Chat(SplitCase):
             (400, "needs its tool", {"tool_choice": "required"}),
             (400, "logit_bias", {"logit_bias": {"999": 1}}),
             (400, "messages.0.content", {"messages": picture}),
+            (400, "needs content", {"messages": said(None)}),
             (400, "the model takes 2000", {"messages": said("x" * 2000)}),
             (413, "has over", {"messages": said("x" * 300_000)}),
         ):

@@ -39,6 +39,7 @@ class Placing(SplitCase):
         self.assertIn("no machine has room for the layers 3-5", logged.output[0])
         second, spare = self.offer(1, 3), self.offer(2, 3)
         self.assertEqual(self.layers(first, second, spare), [(0, 2), (0, 2), (3, 5)])
+        self.eventually(lambda: first.describe()["problem"] is None)
         expected = AutoModelForCausalLM.from_pretrained(self.model).generate(**prompts(), **GREEDY)
         split = load_model(self.alice, self.model)
         self.assertTrue(torch.equal(split.generate(**prompts(), **GREEDY), expected))
@@ -58,7 +59,8 @@ class Placing(SplitCase):
         self.servers[2].call("trust-add", agent=self.servers[1].id, roles=["reader"])
         self.addCleanup(self.servers[2].call, "trust-add", agent=self.servers[1].id, roles=["member"])
         with self.assertLogs("myelin", logging.WARNING):
-            self.assertEqual(self.layers(self.offer(2, 3)), [(0, 2)])
+            self.assertEqual(self.layers(stage := self.offer(2, 3)), [(0, 2)])
+        self.assertIn("that do not compute llama in float32 are left out", stage.describe()["problem"])
 
     def test_a_stage_for_some_callers_is_a_copy_only_for_those(self):
         with self.assertLogs("myelin", logging.WARNING):

@@ -117,16 +117,29 @@ export class Stages {
     })
   }
 
-  /** The report on stored shares has the troubles of stored stages. */
+  /** The report on stored shares says why a stored stage does not run. */
   troubles(): HealthLine[] {
-    return this.list()
+    const faults = this.list()
       .filter(({ isStored, run }) => !isStored && run.state === 'waiting')
-      .map(({ title, run }) => ({
-        check: 'stages',
-        state: 'fault',
-        says: `${title} does not run: ${run.problem}`,
-        mend: 'read the output of the command that serves it',
-      }))
+      .map(
+        ({ title, run }): HealthLine => ({
+          check: 'stages',
+          state: 'fault',
+          says: `${title} does not run: ${run.problem}`,
+          mend: 'read the output of the command that serves it',
+        }),
+      )
+    const warnings = this.list()
+      .filter(({ run }) => run.state === 'running' && run.warning !== '')
+      .map(
+        ({ title, run }): HealthLine => ({
+          check: 'stages',
+          state: 'warning',
+          says: `${title}: ${run.warning}`,
+          mend: 'myelin stage list',
+        }),
+      )
+    return [...faults, ...warnings]
   }
 
   async close(): Promise<void> {

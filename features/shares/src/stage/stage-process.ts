@@ -72,6 +72,8 @@ interface StageListener {
   /** Called again when the stage has moved to other layers. */
   serving(served: Served): void
   used(used: Used): void
+  /** An empty text withdraws the last one. */
+  warn(text: string): void
   log(line: string): void
 }
 
@@ -102,9 +104,10 @@ export function startStage(
   }
   const report = (line: string) => {
     const parsed = parseBoundedJson(line)
-    const { serving, used, error } = Object(parsed.ok && parsed.value)
+    const { serving, used, warning, error } = Object(parsed.ok && parsed.value)
     const served = servedOf(serving, folder)
     if (typeof error === 'string') reason = shown(error, environment)
+    else if (typeof warning === 'string') listener.warn(shown(warning, environment))
     else if (usedCheck.accepts(used)) listener.used(used)
     else if (served === undefined) log(line)
     else if (isAsAsked(served, launch)) listener.serving(served)

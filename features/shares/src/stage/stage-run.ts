@@ -23,6 +23,8 @@ export class StageRun {
   /** A stage that has failed is `waiting` until it serves again. */
   state: 'starting' | 'running' | 'waiting' = 'starting'
   problem: string | undefined
+  /** Why its model is not whole, while it runs. */
+  warning = ''
   /** What it has reported last. */
   served: Served = {}
   readonly #first = Promise.withResolvers<void>()
@@ -64,10 +66,14 @@ export class StageRun {
         tell({ event: 'serving', ...served })
       }
       const log = (text: string) => tell({ event: 'log', text })
+      const warn = (text: string) => {
+        this.warning = text
+      }
+      warn('')
       const attempt = async () => {
         if (launch.chat) await ownerKey(launch.folder)
         signal.throwIfAborted()
-        const { ended, end } = startStage(groups, launch, { serving, used, log })
+        const { ended, end } = startStage(groups, launch, { serving, used, warn, log })
         using _ = addAbortListener(signal, () => void end())
         return await ended
       }

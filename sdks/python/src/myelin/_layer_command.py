@@ -2,8 +2,8 @@
 (docs/reference/shares.md#stages).
 
 The first line of its input has the terms as JSON, and it ends when that input does. It reports with lines of
-JSON on its output: ``{"serving": …}`` at its start and after each move, ``{"used": …}``, and at last
-``{"error": TEXT}``."""
+JSON on its output: ``{"serving": …}`` at its start and after each move, ``{"used": …}``,
+``{"warning": TEXT}``, which an empty text withdraws, and at last ``{"error": TEXT}``."""
 
 from __future__ import annotations
 
@@ -132,12 +132,14 @@ def _start_chat(listener: socket.socket, models: Any, terms: dict[str, Any], rep
 def _keep_reporting(stage: Any, serving: dict[str, Any], reports: TextIO) -> None:
     if stage is None:
         return _report(reports, {"serving": serving})
-    first, counted = None, Counter[str]()
+    first, problem, counted = None, None, Counter[str]()
     with contextlib.suppress(MyelinError):
         while True:
             facts = stage.describe()
             if facts["first"] != first:
                 _report(reports, {"serving": serving | facts})
+            if facts.get("problem") != problem:
+                _report(reports, {"warning": (problem := facts["problem"]) or ""})
             tokens = Counter[str](facts.get("tokensByCaller"))
             for caller, count in (tokens - counted).items():
                 _report(reports, {"used": {"agent": caller, "model": facts["model"], "tokens": count}})

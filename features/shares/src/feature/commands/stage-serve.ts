@@ -35,7 +35,10 @@ const stageOptions = {
   layers: text('FIRST-LAST', 'Such as 0-9, with both ends (default: by its memory).'),
   'weight-memory': text('SIZE', 'For its layers (default: three quarters of the free memory).'),
   memory: text('SIZE', 'For the caches and activations of all callers (default: up to 4GiB).'),
-  dtype: text('TYPE', `One of ${dtypes.join(', ')} (default: that of the model).`),
+  dtype: text(
+    'TYPE',
+    `One of ${dtypes.join(', ')} (default: the model's), the same on all machines.`,
+  ),
   bits: text('8|4', 'Quantise the weights. All machines of a model need the same.'),
   device: text('DEVICE', 'Such as cpu or cuda:1 (default: the accelerator, if there is one).'),
   revision: text('REVISION', 'A branch, tag or commit on Hugging Face.'),

@@ -46,6 +46,8 @@ class Message(_Open):
     tool_call_id: str | None = None
 
     def for_template(self) -> dict[str, Any]:
+        if self.content is None and self.role != "assistant":
+            raise ApiError(400, f"a message with the role {self.role} needs content", param="messages")
         message: dict[str, Any] = self.model_dump(exclude_none=True, exclude={"tool_calls"})
         parts = self.content or ""
         message["content"] = parts if isinstance(parts, str) else "\n".join(part.text for part in parts)
@@ -72,7 +74,7 @@ class _TextFormat(_Open):
     type: Literal["text"]
 
 
-_Stop = Annotated[str, Field(min_length=1, max_length=256)]
+_Stop = Annotated[str, Field(max_length=256)]
 _Penalty = Annotated[float, Field(ge=-2, le=2)]
 _Tokens = Annotated[int, Field(ge=1)]
 
@@ -115,7 +117,7 @@ class ChatRequest(BaseModel, extra="forbid"):  # type: ignore[misc, call-arg]
 
     @property
     def stops(self) -> list[str]:
-        return [self.stop] if isinstance(self.stop, str) else self.stop or []
+        return [*filter(None, [self.stop] if isinstance(self.stop, str) else self.stop or [])]
 
     @property
     def offered_tools(self) -> list[dict[str, Any]] | None:

@@ -222,7 +222,12 @@ def _api_error(error: Exception) -> ApiError:
     if isinstance(error, ApiError):
         return error
     if isinstance(error, MyelinError):
-        return ApiError(503, error.message, error.code.lower())
+        # The message names machines and their addresses.
+        log.warning("an answer has failed: %s", error.message)
+        cause = "lack memory for this conversation" if error.code == "STAGE_FULL" else "are not all there"
+        return ApiError(
+            503, f"the machines with the model's layers {cause}; try again later", error.code.lower()
+        )
     if isinstance(error, TimeoutError):
         return ApiError(503, str(error), "stage_lost")
     log.error("an answer has failed", exc_info=error)

@@ -73,6 +73,7 @@ class ChatTemplate:
                     add_generation_prompt=True,
                     sanitize_control_tokens=True,
                     return_dict=False,
+                    tokenizer_kwargs={"verbose": False},
                     **thinking,
                 )
             except TemplateError as error:

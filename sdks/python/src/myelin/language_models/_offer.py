@@ -42,7 +42,6 @@ class Placer:
         self._files: list[str | None] = []
         """The hashes of the model's files on Hugging Face."""
         self._known: set[str] = set()
-        self._missing: list[int] = []
 
     async def start(self) -> None:
         """Returns when the first layers are served."""
@@ -65,7 +64,7 @@ class Placer:
         searched, proposed = time.monotonic(), self._offer.layers
         while True:
             await asyncio.sleep(_ROUND_SECONDS)
-            pause = _SEARCH_WITH_GAPS_SECONDS if self._missing else _SEARCH_SECONDS
+            pause = _SEARCH_WITH_GAPS_SECONDS if self._stage._problem else _SEARCH_SECONDS
             if among_all := proposed != self._offer.layers or time.monotonic() > searched + pause:
                 searched = time.monotonic()
             try:
@@ -81,7 +80,8 @@ class Placer:
         try:
             await self._move(layers)
         except Exception as error:
-            log.error("cannot serve %s of %s: %s", text_of(layers), self._terms.checkpoint.name, error)
+            self._stage._problem = f"cannot serve {text_of(layers)} of {self._terms.checkpoint.name}: {error}"
+            log.error("%s", self._stage._problem)
             # Meanwhile the others plan without this machine.
             self._offer = Offer(0)
             await asyncio.sleep(_RETRY_SECONDS)
@@ -96,22 +96,27 @@ class Placer:
         self._offer = replace(self._offer, is_serving=True)
 
     async def _planned(self, among_all: bool) -> range:
-        offers, fixed = await self._survey(among_all)
+        offers, fixed, others = await self._survey(among_all)
         placed = await asyncio.to_thread(plan, offers | {self._agent.id: self._offer}, fixed, self._count)
         copies = copies_of([*fixed, *placed.values()], self._count)
         missing = [at for at, number in enumerate(copies) if number == 0]
-        if missing and missing != self._missing:
-            log.warning(
-                "no machine has room for %s of %s; offer another one, and if one is left out, see "
-                "docs/reference/served-models.md#placement",
-                *(text_of(missing), self._terms.checkpoint.name),
-            )
-        self._missing = missing
+        self._note(missing, others)
         return placed[self._agent.id]
 
-    async def _survey(self, among_all: bool) -> tuple[dict[str, Offer], list[range]]:
-        """The offers of others, and the layers of stages that do not move. An agent counts only if it may see
-        text, since it could otherwise draw the others away from some layers."""
+    def _note(self, missing: list[int], has_others: bool) -> None:
+        name, stage = self._terms.checkpoint.name, self._stage
+        hint = "offer another machine, or see docs/reference/served-models.md#placement"
+        if has_others:
+            hint = f"stages that do not compute {name} in {self._terms.precision} are left out"
+        problem = f"no machine has room for {text_of(missing)} of {name} yet; {hint}" if missing else None
+        if problem != stage._problem:
+            log.warning("%s", problem or f"all layers of {name} have a machine now")
+        stage._problem = problem
+
+    async def _survey(self, among_all: bool) -> tuple[dict[str, Offer], list[range], bool]:
+        """The offers of others, the layers of stages that do not move, and whether stages of this
+        configuration are left out. An agent counts only if it may see text, since it could otherwise draw the
+        others away from some layers."""
         own, prefix = self._agent.id, f"{FORWARD}layers-{self._terms.checkpoint.config_digest}-"
         asked, self._known = self._known, set()
         found = await self._agent.call("services", agents=None if among_all else [own, *asked])
@@ -120,6 +125,7 @@ class Placer:
         ]
         offers: dict[str, Offer] = {}
         fixed: list[range] = []
+        others: list[range] = []
 
         async def ask(agent: str, types: list[str]) -> None:
             self._known |= {agent} - {own}
@@ -129,14 +135,14 @@ class Placer:
             for type in types:
                 if parts := wire.NAME.fullmatch(type.removeprefix(FORWARD)):
                     layers = range(int(parts[2]), int(parts[3]) + 1)
-                    if layers != (offer and offer.layers) and await self._is_copy(agent, type, layers):
-                        fixed.append(layers)
+                    if layers != (offer and offer.layers):
+                        (fixed if await self._is_copy(agent, type, layers) else others).append(layers)
 
         served = [
             (one["agent"], [type for type in one["types"] if type.startswith(prefix)]) for one in trusted
         ]
         await asyncio.gather(*[ask(*one) for one in [one for one in served if one[1]][:_AGENTS_MAX]])
-        return offers, fixed
+        return offers, fixed, bool(others)
 
     async def _offer_of(self, agent: str, types: list[str]) -> Offer | None:
         owners = self._terms.owners

@@ -69,13 +69,14 @@ class LayerStage:
         self._last: dict[str, Any] = {}
         """What it has served before it closed, or began to move."""
         self._handlings: dict[str, Handling] = {}
+        self._problem: str | None = None
         self._placing: asyncio.Task[None] | None = None
 
     def describe(self) -> dict[str, Any]:
         """What it serves, and its ``sessions``, ``memoryBytes``, ``load``, ``tokensPerSecond`` and
-        ``tokensByCaller``."""
+        ``tokensByCaller``. If it is placed, ``problem`` says why the model is not whole."""
         facts = self._last if self._server is None else self._server.describe()
-        return facts | {"tokensByCaller": dict(self._terms.tokens_by_caller)}
+        return facts | {"tokensByCaller": dict(self._terms.tokens_by_caller), "problem": self._problem}
 
     async def aclose(self) -> None:
         """Stops serving, and frees the caches. Their callers go on at other stages."""
