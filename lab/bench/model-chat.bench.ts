@@ -21,8 +21,9 @@ const weightBytes = `
 import sys, torch
 from myelin.language_models._checkpoint import Checkpoint
 from myelin.language_models._layers import Layers
+checkpoint = Checkpoint(sys.argv[1])
 for bits in (8, 4, None):
-    print(Layers(Checkpoint(sys.argv[1]), range(10), "float32", bits, torch.device("cpu")).bytes)
+    print(Layers(checkpoint, range(10), "float32", bits, torch.device("cpu")).bytes)
 `
 
 export const bench: Bench = defineBench({
