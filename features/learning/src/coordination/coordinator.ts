@@ -98,8 +98,10 @@ async function lead<Report, Outcome>(
     // Otherwise the workers wait for the training to go on.
     if (signal.aborted || !kind.isFinal(error)) throw error
     const failure = error instanceof LearningError ? error.message : 'the coordinator has failed'
+    // A worker of this machine that learns of the failure stops the training, which must not hide the cause.
     await dismissWorkers(coordinator, training.done(), { clock, signal, failure })
-    await sleep(clock, lastAnswerMs, signal)
+      .then(() => sleep(clock, lastAnswerMs, signal))
+      .catch(() => {})
     throw error
   }
 }
