@@ -127,7 +127,7 @@ test('what cannot work is refused with the command to type instead', async () =>
     [
       'start --home new --model model.safetensors --private --average median',
       2,
-      /--average needs single updates, which --private hides/,
+      /--private with --average median needs --agents 9 or more/,
     ],
     ['start --home new --agents 2 --private', 2, /--private needs --agents 3 or more/],
   ]
