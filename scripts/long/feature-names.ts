@@ -51,7 +51,7 @@ const sources: Readonly<Record<string, readonly string[]>> = {
     word('(?:shares|offers|mcp)'),
     command('share'),
     command('(?:port|file)', 'share', 'use', 'send', 'receive'),
-    command('stage', 'serve'),
+    command('stage', 'serve', 'chat', 'key', 'usage'),
   ],
   'features/stages': ['\\bstages: [{tf]', command('stage', 'list'), 'stage-list'],
   'features/tables': [],
